@@ -10,6 +10,11 @@ export function lastOutputText(output: string, logPath: string): string {
   return output === '' ? '' : `, its last output: ${output} (${logPath})`;
 }
 
+/** Follows the same texts where the program must not be quoted. Each node keeps only what was printed there. */
+export function logsPointer({ group, node }: Readonly<Record<'group' | 'node', string>>): string {
+  return ` (see \`holdfast logs ${group} --node ${node}\`)`;
+}
+
 /** Null: the detail quotes no program. */
 export function lastOutputIn(detail: string): string | null {
   return QUOTED.exec(detail)?.[1] ?? null;

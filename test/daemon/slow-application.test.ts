@@ -60,6 +60,7 @@ describe('a start with a timeout of 3 s', () => {
       const sinceMs = clock.now();
       return whileProgressing({
         clock,
+        mayQuote: () => true,
         action: { ...definition, ...context },
         work: ({ signal }) => clock.after(forMs, signal).then(() => start(definition, context)),
         look: async ({ report }) =>

@@ -241,7 +241,7 @@ describe('a monitor of an application', () => {
     expect(await asked('echo no replica; exit 190')).toMatchObject({
       status: 190,
       code: 'APPLICATION_DEGRADED',
-      detail: 'status 190: no replica',
+      detail: 'status 190 (see `holdfast logs db --node node1`)',
     });
     expect(await asked('exit 1')).toMatchObject({ code: 'APPLICATION_NOT_ANSWERING' });
     expect(await asked('sleep 600')).toMatchObject({ code: 'MONITOR_TIMED_OUT' });

@@ -40,7 +40,7 @@ afterEach(async () => {
 describe('a monitor', () => {
   const asks = (script: string) => app({ monitor: ['command', 'sh', '-c', script] });
 
-  it('that prints megabytes is judged by its status, and by its last words', async () => {
+  it('that prints megabytes is judged by its status, and its last words are in the log', async () => {
     const megabytes = 'head -c 6000000 /dev/zero';
     const well = asks(megabytes);
     await agent.start(well, context);
@@ -48,7 +48,8 @@ describe('a monitor', () => {
     const ill = asks(`${megabytes} >&2; echo no replica >&2; exit 1`);
     const outcome = await agent.monitor(ill, context);
     expect(outcome.code).toBe('APPLICATION_NOT_ANSWERING');
-    expect(outcome.detail).toMatch(/no replica$/);
+    expect(outcome.detail).toBe('status 1 (see `holdfast logs db --node node1`)');
+    await until(() => readFileSync(log, 'utf8').endsWith('no replica\n'));
   });
 
   it('that prints without end is silent, and holds nobody else up', async () => {
@@ -88,6 +89,7 @@ describe('a program', () => {
   });
 
   it('that fails is quoted with its last words, and with no older ones', async () => {
+    const context = contextOf({ epoch: 8 }); // It follows no crash.
     const readiness = ['command', 'false'];
     const command = ['sh', '-c', 'echo reading; echo no such table >&2; exit 3'];
     const speaks = app({ command, readiness });

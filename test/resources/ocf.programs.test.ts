@@ -205,7 +205,26 @@ describe('an OCF agent', () => {
     writeFileSync(`${state}.monitor`, '0');
     expect(await agent.stop(define(), context)).toMatchObject({ code: 'STOP_FAILED' });
     expect(await agent.kill(define(), context)).toMatchObject({ code: 'STOP_FAILED' });
+    // An error of the monitor does not take that back.
+    writeFileSync(`${state}.monitor`, '1');
+    expect(await agent.kill(define(), context)).toMatchObject({ code: 'STOP_FAILED' });
+    writeFileSync(`${state}.monitor`, '7');
+    expect(await agent.kill(define(), context)).toMatchObject({ status: 0 });
   });
+
+  it.each([
+    [5, 0],
+    [1, 5],
+  ])(
+    'that is "not installed" after a start with status %i ends its kill with %i',
+    async (start, kill) => {
+      await agent.prepare(define(), context);
+      writeFileSync(`${state}.refuse`, String(start));
+      await agent.start(define(), context);
+      writeFileSync(`${state}.monitor`, '5');
+      expect(await agent.kill(define(), context)).toMatchObject({ status: kill });
+    },
+  );
 
   it('gets the whole environment of the standard, and what an application is told', async () => {
     const definition = define({ parameters: [`state=${state}`, 'port=8080'], 'check-level': 10 });
@@ -251,7 +270,7 @@ describe('an OCF agent', () => {
     ];
     for (const [status, code] of cases) {
       writeFileSync(`${state}.refuse`, String(status));
-      const outcome = await agent.start(definition, context);
+      const outcome = await agent.start(definition, { ...context, clean: true });
       expect(outcome).toMatchObject({ status, code });
       expect(outcome.detail).toContain('the moon is full');
     }
@@ -275,7 +294,7 @@ describe('an OCF agent', () => {
       return outcome;
     };
     expect(await says(190)).toMatchObject({ status: 190, code: 'OCF_DEGRADED' });
-    expect((await says(190)).detail).toContain('one of two legs');
+    expect((await says(190)).detail).toContain('holdfast logs');
     expect(await says(8)).toMatchObject({ status: 0 });
     expect(await says(77)).toMatchObject({ status: 1, code: 'OCF_FAILED' });
   });

@@ -1,5 +1,9 @@
 import { expect, it } from 'vitest';
-import { lastMessage, withoutEscapes } from '../../src/resources/programs/own-messages.ts';
+import {
+  figureIn,
+  lastMessage,
+  withoutEscapes,
+} from '../../src/resources/programs/own-messages.ts';
 
 it.each([
   ['nothing', '\n', ''],
@@ -23,6 +27,17 @@ it.each([
   ['no error from long before the end', `FATAL:  wrong password\n${'fine\n'.repeat(5)}`, 'fine'],
 ])('the last message has %s', (_, output, quote) => {
   expect(lastMessage(output)).toBe(quote);
+});
+
+it.each([
+  ['replaying order 4111 of Ann, 62.5 %', '62.5 %'],
+  ['card 4111111111111111%', ''],
+  ["redo in progress', '4111')", ''],
+  ['syncing data directory (fsync), current path: ./4111', 'syncing data directory'],
+  ['InnoDB: To recover: 812 pages', 'InnoDB: To recover: 812 pages'],
+  ['InnoDB: record 4111 is corrupt', ''],
+])('the figure in %j is %j', (words, figure) => {
+  expect(figureIn(words)).toBe(figure);
 });
 
 it('a very long line keeps its beginning and its end', () => {

@@ -133,15 +133,16 @@ describe('what is told of a failure repeats no value:', () => {
     holding(`FILED=${SECRET}\nLONG=${SECRET.repeat(20)}\nDATA=/srv/db/data\n`);
     const given = { 'environment-file': path, environment: [`DEFINED=${SECRET}!`] };
     const definition = app({ ...given, readiness: ['command', 'false'], ...parameters });
-    const { detail } = await agent.start({ ...definition, startTimeoutMs: 20_000 }, context);
+    // In this epoch, an earlier test has killed the resource, and a start after a crash is not quoted.
+    const { detail } = await agent.start(definition, contextOf({ epoch: 8 }));
     expect(detail).toContain(expected);
     expect(detail).not.toContain(SECRET);
   });
 
   it('a probe that prints', async () => {
     const bound = { timeoutMs: 20_000, signal: context.signal, environment: { FILED: SECRET } };
-    const { detail } = await ask(['command', ...prints('no: $FILED')], bound);
-    expect(detail).toBe('status 1: no: (hidden)');
+    const { words } = await ask(['command', ...prints('no: $FILED')], bound);
+    expect(words).toBe('no: (hidden)');
   });
 
   it('an OCF agent or a fence agent that prints a parameter', async () => {

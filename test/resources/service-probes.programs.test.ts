@@ -54,11 +54,11 @@ describe.each(Object.entries(SERVICE_FIXTURES))(
       probed.prefix = [];
       expect(await act('monitor')).toMatchObject({ status: 0 });
 
-      const monitor = ['command', 'sh', '-c', 'id -un; exit 1'];
+      const monitor = ['command', 'sh', '-c', '[ $(id -u) = 0 ] && exit 2; exit 1'];
       const replaced = await act('monitor', { parameters: { ...definition.parameters, monitor } });
       expect(replaced).toMatchObject({
         status: 1,
-        detail: expect.stringMatching(/^status 1: (?!root)\w/),
+        detail: expect.stringMatching(/^status 1\b/),
       });
     });
 

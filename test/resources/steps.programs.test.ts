@@ -101,6 +101,16 @@ describe('steps', () => {
     expect((await agent.stop(watched, context)).status).toBe(0);
   });
 
+  it.each(['exit 2', 'exit 255', 'kill -9 $$'])(
+    'are not stopped if the stop command fails, and the monitor ends with `%s`',
+    async (script) => {
+      const broken = steps({ stop: ['false'], monitor: ['command', 'sh', '-c', script] });
+      await agent.start(broken, context);
+      expect(await agent.monitor(broken, context)).toMatchObject({ status: 1 });
+      expect(await agent.kill(broken, context)).toMatchObject({ code: 'STEP_FAILED' });
+    },
+  );
+
   it('can be restarted when the monitor finds their effect gone', async () => {
     const watched = steps({ monitor: ['command', 'test', '-d', 'flag'] });
     await agent.start(watched, context);

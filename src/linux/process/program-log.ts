@@ -68,14 +68,46 @@ export function prepareLog(path: string, clock: Clock): Promise<LogState> {
 export async function tailOf(path: string, fromBytes: number, mostBytes: number): Promise<string> {
   try {
     const { size } = await stat(path);
-    const start = Math.max(fromBytes <= size ? fromBytes : 0, size - mostBytes);
-    const file = await open(path, 'r');
-    const reading = file.read(Buffer.alloc(mostBytes), 0, mostBytes, start);
-    const { buffer, bytesRead } = await reading.finally(() => file.close());
-    return buffer.toString('utf8', 0, bytesRead);
+    const first = fromBytes <= size ? fromBytes : await endOfKept(path);
+    return await textAt(path, Math.max(first, size - mostBytes), mostBytes);
   } catch {
     return ''; // the caller still learns how the program ended
   }
+}
+
+/** Where the new output begins in a file that has shrunk. What a cut has kept may be from an earlier program. */
+async function endOfKept(path: string): Promise<number> {
+  return (await textAt(path, 0, CUT.length)) === CUT ? CUT.length + KEPT_BYTES : 0;
+}
+
+async function textAt(path: string, start: number, mostBytes: number): Promise<string> {
+  const file = await open(path, 'r');
+  const reading = file.read(Buffer.alloc(mostBytes), 0, mostBytes, start);
+  const { buffer, bytesRead } = await reading.finally(() => file.close());
+  return buffer.toString('utf8', 0, bytesRead);
+}
+
+/** Begins each line of `addRemark`. */
+const REMARK = 'holdfast: monitor: ';
+const remarking = new SingleFlight<void>();
+/** By path. A probe that fails repeats itself each second. */
+const lastRemarks = new Map<string, string>();
+
+/** Adds what a probe has printed, unless it is a repetition or the disk is still busy with the last one. Never rejects. */
+export async function addRemark(path: string, text: string): Promise<void> {
+  if (text === '' || lastRemarks.get(path) === text) return;
+  const lines = text.split('\n').map((line) => `${REMARK}${line}\n`);
+  const append = async () => {
+    await mkdir(dirname(path), { recursive: true, mode: 0o750 });
+    await appendFile(path, lines.join(''), { mode: 0o640 });
+    lastRemarks.set(path, text);
+  };
+  await remarking.ask(path, () => append().catch(() => {})); // The disk is full or read-only.
+}
+
+/** Leaves what the programs themselves have printed. */
+export function withoutRemarks(output: string): string {
+  return output.replace(new RegExp(`${REMARK}[^\\n]*\\n?`, 'g'), '');
 }
 
 /** Keeps it below its bound; resolves when that is done, and never rejects. */

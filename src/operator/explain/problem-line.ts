@@ -156,7 +156,15 @@ function realFailures({ failures }: GroupStatus): readonly Failure[] {
 function failedText(status: GroupStatus, failures: readonly Failure[], last: Failure): string {
   const nodes = nodesText(status, failures);
   const hasOneCause = failures.every(({ node, code }) => code === last.code || node === last.node);
-  return `failed on ${nodes}${hasOneCause ? '' : `, last on ${last.node}`}: ${wordsOf(last)}`;
+  return `failed on ${nodes}${hasOneCause ? '' : `, last on ${last.node}`}: ${wordsOf(quotedLike(last, failures))}`;
+}
+
+/** A program without a probe that exits at once has served for a moment, so only its first node quotes it. */
+function quotedLike(last: Failure, failures: readonly Failure[]): Failure {
+  const statusIn = ({ detail }: Failure) => /process ended with status \d+/.exec(detail)?.[0];
+  const isLike = (failure: Failure) =>
+    statusIn(failure) === statusIn(last) && lastOutputIn(failure.detail) !== null;
+  return (statusIn(last) === undefined ? undefined : failures.findLast(isLike)) ?? last;
 }
 
 function retryOutlook(status: GroupStatus): string {

@@ -27,18 +27,25 @@ import {
   type ProcessMark,
   sendSignal,
 } from '../../linux/process/process.ts';
-import { prepareLog, tailOf } from '../../linux/process/program-log.ts';
+import { addRemark, prepareLog, tailOf, withoutRemarks } from '../../linux/process/program-log.ts';
 import { commandEnvironment } from '../../linux/process/run.ts';
 import type { ActionContext } from '../agent.ts';
 import { lastMessage, OUTPUT_BYTES, withoutEscapes } from './own-messages.ts';
+import type { MayQuote } from './quoting.ts';
+import type { Answer } from './readiness.ts';
 
 type Command = readonly string[];
-type Caller = Pick<ActionContext, 'signal' | 'storageClock'>;
+type Caller = Pick<ActionContext, 'signal' | 'storageClock'> & {
+  /** The command is a step of Holdfast's own, which prints no data. So it may always be quoted. */
+  readonly isOwnStep?: boolean;
+};
 
 export type Surroundings = {
   readonly clock: Clock;
   readonly cgroup: string | null;
   readonly logPath: string;
+  /** Stands in a detail in place of the output (`logsPointer`). */
+  readonly logsPointer: string;
   readonly directory: string | null;
   /** Added to `baseEnvironment`. These values may be secrets. */
   readonly environment: Readonly<Record<string, string>>;
@@ -71,6 +78,9 @@ export class ApplicationRun {
   followsCrash = false;
   /** A program that ends with status 0 while this holds, and leaves processes, has gone into the background. */
   isTimeToFork: () => boolean = () => false;
+  /** A start sets these two (`quoting.ts`). */
+  mayQuote: MayQuote = () => false;
+  mayQuoteExit: MayQuote = () => false;
   spawnedMs: Millis | null = null;
   /** Why the output is discarded; null if it goes to the log. */
   logProblem: string | null = null;
@@ -188,7 +198,8 @@ export class ApplicationRun {
   /** Runs a command to its end, or to its deadline. Null when its status was 0, else why not. */
   async command(argv: Command, timeoutMs: Millis, caller: Caller): Promise<string | null> {
     const { status, how } = await this.perform(argv, timeoutMs, caller);
-    return status === 0 ? null : `${argv[0]} ${how}${await this.lastOutput()}`;
+    if (status === 0) return null;
+    return `${argv[0]} ${how}${await (caller.isOwnStep ? this.#quote() : this.lastOutput())}`;
   }
 
   /** The end of what the newest program printed, without the values of its environment. */
@@ -200,11 +211,25 @@ export class ApplicationRun {
   /** The same with those values, for a search. Hide them in what you quote. */
   async secretOutput(mostBytes: number): Promise<string> {
     if (this.logProblem !== null) return '';
-    return withoutEscapes(await tailOf(this.surroundings.logPath, this.#logOffset, mostBytes));
+    const tail = await tailOf(this.surroundings.logPath, this.#logOffset, mostBytes);
+    return withoutEscapes(withoutRemarks(tail));
   }
 
-  /** Why the newest program has ended, in its own words and worded to follow how. Empty if it printed nothing. */
-  async lastOutput(): Promise<string> {
+  /** Why the newest program has ended, worded to follow how: its own words, or where to read them. */
+  async lastOutput(mayQuote = this.mayQuote): Promise<string> {
+    return mayQuote() ? await this.#quote() : this.surroundings.logsPointer;
+  }
+
+  /** Puts the words of a probe into the log, and points there from its detail. */
+  logWords(answer: Answer): Answer {
+    const { logPath, logsPointer } = this.surroundings;
+    if (!answer.words) return answer;
+    void addRemark(logPath, answer.words);
+    return answer.detail === '' ? answer : { ...answer, detail: answer.detail + logsPointer };
+  }
+
+  /** Empty if the newest program has printed nothing. */
+  async #quote(): Promise<string> {
     return lastOutputText(lastMessage(await this.output(OUTPUT_BYTES)), this.surroundings.logPath);
   }
 

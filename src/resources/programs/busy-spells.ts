@@ -10,6 +10,8 @@ import type { Outcome } from '../agent.ts';
 import { type Action, keyOf } from '../base-agent.ts';
 import { busy, failed } from '../outcome.ts';
 import { DEGRADED } from '../verdict.ts';
+import { figureIn } from './own-messages.ts';
+import { type Answer, withoutWords } from './readiness.ts';
 import { LONGEST_START_MS } from './start-progress.ts';
 
 /** The time since the last good answer. `probe` and `own` are the newest messages of each source. */
@@ -34,32 +36,34 @@ export class BusySpells {
   readonly #spells = new Map<string, Spell>();
 
   /**
-   * Returns RESOURCE_BUSY in two cases, and else the answer or a suspicion:
+   * Returns RESOURCE_BUSY in two cases, and else the answer or a suspicion. It quotes no words but their figure.
    * - The answer is APPLICATION_STARTING, and the last progress is younger than `timeoutMs`.
    * - The probe has failed, but the program's own messages have changed since the last answer.
    */
-  judge(resource: Resource, answer: Outcome, circumstances: Circumstances): Outcome {
+  judge(resource: Resource, answer: Answer, circumstances: Circumstances): Outcome {
     if (!isTrouble(answer)) {
       this.forget(resource);
-      return answer;
+      return withoutWords(answer);
     }
     const { now, words = '', timeoutMs = resource.startTimeoutMs } = circumstances;
     const saysBusy = answer.code === 'APPLICATION_STARTING';
     const first = { sinceMs: now, progressMs: now, probe: '', own: words };
     const before = this.#spells.get(keyOf(resource)) ?? first;
-    const probe = saysBusy ? answer.detail : before.probe;
+    const probe = saysBusy ? `${answer.detail}${answer.words ?? ''}` : before.probe;
     const own = words || before.own;
     // A program that crashes in each recovery makes progress forever.
     const mayGoOn = now - before.sinceMs < LONGEST_START_MS;
     const recovers = mayGoOn && own !== before.own;
     const progressMs = recovers || (mayGoOn && probe !== before.probe) ? now : before.progressMs;
     this.#spells.set(keyOf(resource), { sinceMs: before.sinceMs, progressMs, probe, own });
-    if (recovers) return busy(own);
-    if (!saysBusy) return answer;
-    if (now - progressMs < timeoutMs) return busy(probe);
+    if (recovers) return busy(figureIn(own) || 'it recovers');
+    if (!saysBusy) return withoutWords(answer);
+    const parts = [answer.detail, figureIn(answer.words ?? '')];
+    const shown = parts.filter(Boolean).join(': ') || 'its probe says that it is busy';
+    if (now - progressMs < timeoutMs) return busy(shown);
     return failed(
       'APPLICATION_NOT_ANSWERING',
-      `no progress for ${durationText(timeoutMs)}: ${probe}`,
+      `no progress for ${durationText(timeoutMs)}: ${shown}`,
     );
   }
 

@@ -24,6 +24,15 @@ const RECOVERY_TITLE =
   /^postgres: (?:.*: )?(?:startup (recovering \w+)|checkpointer (performing end-of-recovery checkpoint))/;
 const MIB = 2 ** 20;
 
+/** Measures of progress. They consist of fixed words and short numbers, so they cannot carry what a client has sent. */
+const FIGURES = [
+  /^(?:recovering [0-9A-F]{24}|performing end-of-recovery checkpoint), \d{1,9} MiB written$/,
+  /^redo in progress, elapsed time: [\d.]{1,9} s, current LSN: [0-9A-F]{1,8}\/[0-9A-F]{1,8}$/,
+  /^(?:syncing data directory|resetting unlogged relations)/,
+  /^InnoDB: (?:Starting (?:crash recovery|final batch|a batch)|To (?:recover|roll back): \d{1,9} (?:pages|rows)|Read redo log up to LSN=\d{1,15})/,
+  /(?<![\d.])\d{1,3}(?:\.\d{1,2})? ?%/,
+];
+
 /** The severities of PostgreSQL, MariaDB, nginx and most logging libraries, the worst first; then exceptions. */
 const SEVERITIES = [
   /\bPANIC\b/,
@@ -57,6 +66,11 @@ export function lastMessage(output: string): string {
     .filter((_, at) => at === causeAt || at === lines.length - 1)
     .map((line) => shortened(line, LINE_LENGTH))
     .join(' | ');
+}
+
+/** The part of a message about progress that may be shown at any time (`quoting.ts`). It may be empty. */
+export function figureIn(words: string): string {
+  return FIGURES.map((figure) => figure.exec(words)?.[0]).find(Boolean) ?? '';
 }
 
 /** A program's colours must not reach the operator's terminal. They may split a secret, so hide secrets afterwards. */

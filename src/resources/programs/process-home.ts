@@ -7,6 +7,7 @@
  */
 import { join } from 'node:path';
 import type { Clock } from '../../lib/clock.ts';
+import { logsPointer } from '../../lib/last-output.ts';
 import {
   cgroupBase,
   createCgroup,
@@ -27,6 +28,9 @@ import { readEnvironmentFile } from './environment-file.ts';
 
 /** The share of the start timeout that the lookup of a user may take. */
 const LOOKUP_SHARE = 0.9;
+
+/** The guardian would quote a stop command in the daemon's log, and must not wait for the disk of the resource's log. */
+const SILENTLY = ['/bin/sh', '-c', 'exec "$@" >/dev/null 2>&1', 'sh'];
 
 export type ProcessHomeOptions = {
   readonly clock: Clock;
@@ -93,6 +97,7 @@ export class ProcessHomes {
       clock: this.#options.clock,
       cgroup: this.made(action),
       logPath: this.logPath(action),
+      logsPointer: logsPointer(action),
       directory,
       environment: { ...variablesIn(environment), ...(await readEnvironmentFile(action)), ...more },
       baseEnvironment,
@@ -113,7 +118,8 @@ export class ProcessHomes {
   stopCommand(action: Action, argv: readonly string[], environment: Variables): Teardown {
     const home = this.made(action);
     const cgroup = home !== null && { cgroup: `${home}@stop` };
-    return { kind: 'run-command', argv, environment: assignments(environment), ...cgroup };
+    const command = { argv: [...SILENTLY, ...argv], environment: assignments(environment) };
+    return { kind: 'run-command', ...command, ...cgroup };
   }
 
   logPath(action: Action): string {

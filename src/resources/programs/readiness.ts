@@ -6,7 +6,8 @@
  *   or busy", and the last line of the output says how far the application has come;
  * - a function (`service/probe.ts`).
  *
- * No answer of a probe is proof, so none has status 7. A failure carries the probe's last messages.
+ * No answer of a probe is proof, so none has status 7. A command may print what a client has sent, so its
+ * output stays apart from the detail (`quoting.ts`). The body of an HTTP answer is never read.
  * A probe that is not let in, or that cannot run, says nothing against the application: it is degraded.
  */
 
@@ -31,6 +32,13 @@ import { DEGRADED } from '../verdict.ts';
 export type Call = (argv: readonly string[], more?: Variables) => Promise<Completion>;
 export type Probe = readonly string[] | ((bound: ProbeOptions) => Promise<Outcome>) | undefined;
 
+export type Answer = Outcome & {
+  /** What the operator's command has printed. */
+  readonly words?: string;
+  /** The probe has found that its subject is not there. Any other failure may be one of the probe itself. */
+  readonly isDenial?: boolean;
+};
+
 export type ProbeOptions = {
   readonly timeoutMs: Millis;
   readonly signal: AbortSignal;
@@ -52,7 +60,7 @@ type StartOptions = Omit<ProbeOptions, 'timeoutMs'> & {
   };
   readonly leastPauseMs: Millis;
   /** Gets each answer that is not "ready". */
-  readonly heard?: (answer: Outcome) => void;
+  readonly heard?: (answer: Answer) => void;
   /** Answers in place of the probe, at no cost to the application. Null: only the probe can tell. */
   readonly askQuickly?: () => Promise<Outcome | null>;
   /** How the application ended; null while it runs. */
@@ -63,6 +71,10 @@ const FIRST_TIMEOUT_MS: Millis = 2_000;
 /** A longer pause could miss the progress of a start. */
 const LONGEST_PAUSE_MS: Millis = 1_000;
 const WHILE_HELD_EVERY_MS: Millis = 50;
+/** test(1), grep(1) and cmp(1) answer "no" with this status, and report an error with a higher one. */
+const EXIT_FALSE = 1;
+/** RFC 9110 §15.5.5 and §15.5.11. */
+const NOT_FOUND = [404, 410];
 /** sysexits(3) */
 const EX_TEMPFAIL = 75;
 /** A shell and setpriv end with these if they cannot execute a program. */
@@ -98,13 +110,18 @@ export const starting = (lines: string): Outcome =>
 export const silent = (reason: string): Outcome => failed('MONITOR_TIMED_OUT', reason);
 
 /** Runs the probe once. */
-export async function ask(probe: Probe, options: ProbeOptions): Promise<Outcome> {
+export async function ask(probe: Probe, options: ProbeOptions): Promise<Answer> {
   if (probe === undefined) return OK;
   if (typeof probe === 'function') return await probe(options);
   const [kind, target = ''] = probe;
   if (kind === 'tcp') return await askTcp(target, options);
   if (kind === 'http') return await askHttp(target, options);
   return await askPrograms(async (call) => judgeExit(await call(probe.slice(1))), options);
+}
+
+/** The part of an answer that may leave the agent. */
+export function withoutWords({ words: _words, isDenial: _isDenial, ...outcome }: Answer): Outcome {
+  return outcome;
 }
 
 /** Waits while a start is held. The addresses of its group are back afterwards. */
@@ -130,14 +147,15 @@ export async function untilReady(probe: Probe, options: StartOptions): Promise<O
     const ended = await options.ended();
     if (ended !== null) return ended;
     const quick = (await options.askQuickly?.()) ?? null;
-    const { status, code, detail } = quick ?? (await ask(probe, { ...options, timeoutMs }));
+    const answer = quick ?? (await ask(probe, { ...options, timeoutMs }));
+    const { status, code, detail } = answer;
     if (isHeld?.()) continue;
     if (code !== 'PROBE_CANNOT_RUN') {
       if (status === 0 || DEGRADED.has(status)) return null;
       lastRanMs = startClock.now();
     } else if (startClock.now() - lastRanMs >= startTimeoutMs * UNPROBED_SHARE) return null;
     signal.throwIfAborted();
-    options.heard?.({ status, code, detail });
+    options.heard?.(answer);
     const leftMs = untilMs - clock.now();
     if (leftMs < 0) return refuses(detail);
     // A slow probe would never succeed with the same timeout.
@@ -166,13 +184,14 @@ async function askTcp(target: string, options: ProbeOptions): Promise<Outcome> {
     : judgeError(error, error.message);
 }
 
-function judgeError(error: unknown, reason: string): Outcome {
+function judgeError(error: unknown, reason: string): Answer {
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
   if (LOCAL_ERROR.test(code)) return cannotRun(reason);
-  return TLS_ERROR.test(code) ? degraded(reason) : refuses(reason);
+  if (TLS_ERROR.test(code)) return degraded(reason);
+  return { ...refuses(reason), isDenial: code === 'ECONNREFUSED' };
 }
 
-async function askHttp(url: string, { timeoutMs, signal }: ProbeOptions): Promise<Outcome> {
+async function askHttp(url: string, { timeoutMs, signal }: ProbeOptions): Promise<Answer> {
   const late = AbortSignal.timeout(timeoutMs);
   // The reason reaches the history, and a query may hold a token.
   const { origin, pathname } = new URL(url);
@@ -183,7 +202,8 @@ async function askHttp(url: string, { timeoutMs, signal }: ProbeOptions): Promis
     await answer.body?.cancel();
     if (answer.status < 400) return OK;
     const detail = `${place} answered ${answer.status}`;
-    return NOT_LET_IN.includes(answer.status) ? degraded(detail) : refuses(detail);
+    if (NOT_LET_IN.includes(answer.status)) return degraded(detail);
+    return { ...refuses(detail), isDenial: NOT_FOUND.includes(answer.status) };
   } catch (error) {
     const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
     const reason = `${place}: ${cause instanceof Error ? cause.message : String(cause)}`;
@@ -191,12 +211,15 @@ async function askHttp(url: string, { timeoutMs, signal }: ProbeOptions): Promis
   }
 }
 
-function judgeExit({ status, stdout, stderr }: Completion): Outcome {
+function judgeExit({ status, stdout, stderr }: Completion): Answer {
   if (status === 0) return OK;
-  if (status === EX_TEMPFAIL) return starting(stdout || stderr);
-  const detail = `status ${status}: ${stderr || stdout}`;
-  if (NOT_EXECUTED.includes(status) || stderr.startsWith('setpriv: ')) return cannotRun(detail);
-  return DEGRADED.has(status) ? degraded(detail) : refuses(detail);
+  if (status === EX_TEMPFAIL) return { ...starting(''), words: starting(stdout || stderr).detail };
+  const detail = `status ${status}`;
+  if (stderr.startsWith('setpriv: ')) return cannotRun(`${detail}: ${stderr}`);
+  const words = shortened(stderr || stdout, LONGEST_PROGRAM_MESSAGE);
+  if (NOT_EXECUTED.includes(status)) return { ...cannotRun(detail), words };
+  if (DEGRADED.has(status)) return { ...degraded(detail), words };
+  return { ...refuses(detail), words, isDenial: status === EXIT_FALSE };
 }
 
 /** Gives `judge` a way to call programs. All its calls share the timeout. */

@@ -2,7 +2,7 @@
  * Leaves a start alone while it makes progress: the start timeout counts from the last progress.
  *
  * Progress is a report that differs from the previous one of its source. A hung program repeats itself, so its time
- * runs out.
+ * runs out. While the program must not be quoted, a report is shown as its figure, or else as its number.
  */
 import { type Clock, WITHDRAWN } from '../../lib/clock.ts';
 import { durationText } from '../../lib/duration.ts';
@@ -11,6 +11,9 @@ import { withDeadline } from '../../linux/deadline.ts';
 import type { Outcome } from '../agent.ts';
 import type { Action } from '../base-agent.ts';
 import { failed } from '../outcome.ts';
+import { figureIn } from './own-messages.ts';
+import type { MayQuote } from './quoting.ts';
+import type { Answer } from './readiness.ts';
 
 /** Bounds the commands and probes of a start that makes progress all the time. */
 export const LONGEST_START_MS: Millis = 86_400_000;
@@ -22,9 +25,9 @@ export type Start = {
   /** Aborts when the time has run out, or when the action is interrupted. */
   readonly signal: AbortSignal;
   /** Returns whether this message is progress. An empty message never is. */
-  readonly report: (source: 'probe' | 'status' | 'words', detail: string) => boolean;
+  readonly report: (source: 'probe' | 'status' | 'words', words: string) => boolean;
   /** Takes an answer of the readiness probe. */
-  readonly heard: (answer: Outcome) => void;
+  readonly heard: (answer: Answer) => void;
   /** Renews the timeout without progress, because another supervisor keeps the time. */
   readonly wait: (detail: string) => void;
 };
@@ -32,6 +35,7 @@ export type Start = {
 type StartOptions = {
   readonly clock: Clock;
   readonly action: Pick<Action, 'startTimeoutMs' | 'signal' | 'progress' | 'storageClock'>;
+  readonly mayQuote: MayQuote;
   readonly work: (start: Start) => Promise<Outcome>;
   /** Looks for progress at intervals. A quick start ends before the first look. */
   readonly look: (start: Start) => Promise<void>;
@@ -39,12 +43,13 @@ type StartOptions = {
 
 /** Returns the outcome of the work, or START_TIMED_OUT. */
 export async function whileProgressing(options: StartOptions): Promise<Outcome> {
-  const { action, work, look } = options;
+  const { action, mayQuote, work, look } = options;
   const clock = action.storageClock ?? options.clock;
   const timeoutMs = action.startTimeoutMs;
   const withinMs = timeoutMs + WIND_UP_MS;
   const reports = new Map<string, string>();
   const last = { progress: '', progressMs: clock.now(), trouble: '' };
+  let steps = 0;
   let quietMs: Millis = 0;
   const longestQuietMs = () => Math.max(quietMs, clock.now() - last.progressMs);
 
@@ -53,18 +58,24 @@ export async function whileProgressing(options: StartOptions): Promise<Outcome> 
       renew(timeoutMs);
       action.progress?.({ withinMs, detail: last.progress || detail });
     };
-    const report: Start['report'] = (source, detail) => {
-      if (detail === '' || reports.get(source) === detail) return false;
-      reports.set(source, detail);
+    const advance = (source: string, message: string, shown: string): boolean => {
+      if (message === '' || reports.get(source) === message) return false;
+      reports.set(source, message);
       quietMs = longestQuietMs();
-      last.progress = detail;
+      steps += 1;
+      last.progress = shown || `step ${steps}`;
       last.progressMs = clock.now();
-      wait(detail);
+      wait(last.progress);
       return true;
     };
-    const heard: Start['heard'] = ({ code, detail }) => {
-      if (code === 'APPLICATION_STARTING') report('probe', detail);
-      else last.trouble = `its probe says: ${detail}`;
+    const report: Start['report'] = (source, words) =>
+      advance(source, words, mayQuote() ? words : figureIn(words));
+    const heard: Start['heard'] = ({ code, detail, words }) => {
+      if (code !== 'APPLICATION_STARTING') {
+        const quote = words && mayQuote() ? `: ${words}` : '';
+        last.trouble = `its probe says: ${detail}${quote}`;
+      } else if (words === undefined) advance('probe', detail, detail);
+      else report('probe', words);
     };
     return { signal, wait, report, heard };
   };

@@ -126,11 +126,11 @@ export async function describeContainer(
         await start();
       });
 
-      it('reports its end as an event, with status and last words', async () => {
+      it('reports its end as an event, with its status and without its words', async () => {
         await start(bare());
         const ended = new Promise<Outcome>((resolve) => agent.watch(bare(), context, resolve));
         writeFileSync(path('fail'), '');
-        expect((await ended).detail).toMatch(/status 3.*out of luck/);
+        expect((await ended).detail).toMatch(/status 3 \(see `holdfast logs [^)]*\)$/);
       });
 
       it('is only suspect if it outlives its client, and still stops in order', async () => {

@@ -12,11 +12,12 @@ import { z } from 'zod';
 import type { ResourceDefinition } from '../../../cluster/definition.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Epoch, Millis } from '../../../lib/ids.ts';
+import { logsPointer } from '../../../lib/last-output.ts';
 import { hideValues } from '../../../lib/secrets.ts';
 import { allowNonlocalBind } from '../../../linux/network/nonlocal-bind.ts';
 import { isMember, moveToCgroup, watchUntilEmpty } from '../../../linux/process/cgroup.ts';
 import type { Ending } from '../../../linux/process/launch.ts';
-import { isRunning, type ProcessMark } from '../../../linux/process/process.ts';
+import { groupMembers, isRunning, type ProcessMark } from '../../../linux/process/process.ts';
 import type { Variables } from '../../../linux/process/variables.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
 import { type ActionContext, OK, type Outcome, type ResourceAgent } from '../../agent.ts';
@@ -30,7 +31,14 @@ import { failoverEnvironment } from '../../programs/failover-environment.ts';
 import { type EndWaits, whileEndingWaits } from '../../programs/outside-waits.ts';
 import { OUTPUT_BYTES, ownMessage, tellsOfRecovery } from '../../programs/own-messages.ts';
 import { type ProcessHomeOptions, ProcessHomes } from '../../programs/process-home.ts';
-import { ask, type Probe, untilReady, untilReleased } from '../../programs/readiness.ts';
+import { processesOf, Quoting } from '../../programs/quoting.ts';
+import {
+  type Answer,
+  ask,
+  type Probe,
+  untilReady,
+  untilReleased,
+} from '../../programs/readiness.ts';
 import {
   LONGEST_START_MS,
   type Start,
@@ -67,7 +75,11 @@ export type OwnLogic = {
   /** Whether the main process was shut down, and has not crashed. The status is known only for a child. Default: no. */
   readonly isGracefulExit?: (ending: Ending, pid: number) => Promise<boolean>;
   readonly endWaits?: EndWaits | undefined;
+  /** Where the program runs, if `command` only asks an engine to start it. */
+  readonly programCgroup?: string;
 };
+
+type Quotes = Pick<ApplicationRun, 'mayQuote' | 'mayQuoteExit'>;
 
 type ApplicationAction = Action<typeof applicationSchema> & OwnLogic;
 
@@ -79,11 +91,13 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
   readonly #running = new Map<string, ApplicationRun>();
   readonly #past = new Map<string, Past>();
   readonly #spells = new BusySpells();
+  readonly #quoting: Quoting;
 
   constructor(options: ProcessHomeOptions) {
     super();
     this.#options = options;
     this.#homes = new ProcessHomes(options);
+    this.#quoting = new Quoting(options.clock);
   }
 
   /** Whether the application runs under this daemon. Asks no probe. */
@@ -173,24 +187,55 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
 
   protected async onStart(action: ApplicationAction): Promise<Outcome> {
     this.#spells.forget(action);
-    return await whileProgressing({
+    // A service listens while it still starts, but turns its clients away until its own probe succeeds.
+    const hasReadiness = action.parameters.readiness !== undefined;
+    const hasOwnProbe = action.probe !== undefined && !hasReadiness;
+    const program = {
+      processes: hasOwnProbe ? null : () => this.#processesOf(action),
+      isUnprobed: !hasOwnProbe && !hasReadiness,
+    };
+    return await this.#quoting.start(action, program, (mayQuote, mayQuoteExit) =>
+      this.#startWhileProgressing(action, { mayQuote, mayQuoteExit }),
+    );
+  }
+
+  async #startWhileProgressing(action: ApplicationAction, quotes: Quotes): Promise<Outcome> {
+    const { mayQuote } = quotes;
+    let lastAnswer: Answer = OK;
+    const outcome = await whileProgressing({
       clock: this.#options.clock,
       action,
-      work: ({ signal, heard }) => this.#start({ ...action, signal }, heard),
+      mayQuote,
+      work: ({ signal, heard }) =>
+        this.#start({ ...action, signal }, quotes, (answer) => {
+          lastAnswer = answer;
+          heard(answer);
+        }),
       look: async ({ report, wait }) => {
         if (action.awaitsAddresses?.()) wait('');
         const run = this.#running.get(keyOf(action));
         if (run !== undefined) report('words', await wordsOf(run, action));
       },
     });
+    if (outcome.code !== 'START_TIMED_OUT' || mayQuote()) return outcome;
+    this.#running.get(keyOf(action))?.logWords(lastAnswer);
+    return { ...outcome, detail: outcome.detail + logsPointer(action) };
   }
 
-  async #start(action: ApplicationAction, heard: Start['heard']): Promise<Outcome> {
+  #processesOf(action: ApplicationAction): readonly number[] {
+    const cgroup = action.programCgroup ?? this.#homes.made(action);
+    if (cgroup !== null) return processesOf(cgroup);
+    const marks = this.#running.get(keyOf(action))?.marks ?? [];
+    return marks.flatMap(groupMembers).map(({ pid }) => pid);
+  }
+
+  async #start(action: ApplicationAction, quotes: Quotes, heard: Start['heard']): Promise<Outcome> {
     const untilMs = this.#options.clock.now() + LONGEST_START_MS;
     const before = this.#running.get(keyOf(action));
     if (before?.waits === false && before.isAlive())
       return await started(before, action, untilMs, heard);
     const run = before?.waits === true ? before : await this.#open(action);
+    Object.assign(run, quotes);
     const path = action.parameters['pid-file'];
     const pidFile = path === undefined ? null : await openPidFile(path);
     const outcome =
@@ -210,6 +255,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     if (mark === undefined) return notRunning('the earlier daemon has not started it');
     const run = await this.#register(action);
     run.adopt(mark);
+    this.#quoting.noteServing(action);
     if (!run.isAlive())
       return { ...notRunning('it ended while the daemon restarted'), code: 'APPLICATION_EXITED' };
     // A daemon in another cgroup could not freeze it.
@@ -253,6 +299,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     await run.end(WIND_UP_MS * (1 - LAST_CHANCE), signal);
     this.#running.delete(key);
     this.#past.set(key, { epoch: action.epoch, orderly: obeyed });
+    if (obeyed) this.#quoting.noteGracefulStop(action);
     const killed = obeyed ? [] : [`did not exit on ${stopSignal} and was killed`];
     return {
       ...OK,
@@ -304,7 +351,8 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     });
     const mayRecover = isTrouble(answer) && tellsOfRecovery(action.parameters.progress);
     const text = mayRecover ? await wordsOf(run, action) : '';
-    return this.#spells.judge(action, answer, { now: this.#options.clock.now(), words: text });
+    const now = this.#options.clock.now();
+    return this.#spells.judge(action, run.logWords(answer), { now, words: text });
   }
 
   protected override onWatch(action: ApplicationAction, changed: Changed): void {
@@ -356,7 +404,8 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     const { parameters, signal, startTimeoutMs, storageClock, setUp, isHeld } = action;
     const { recover, command, prestart, start = [] } = parameters;
     const leftMs = () => Math.max(1, untilMs - this.#options.clock.now());
-    const options = await setUp?.((argv) => run.command(argv, leftMs(), { signal }), signal);
+    const step: Command = (argv) => run.command(argv, leftMs(), { signal, isOwnStep: true });
+    const options = await setUp?.(step, signal);
     if (recover !== undefined) {
       const refusal = await run.command(recover, leftMs(), { signal });
       if (refusal !== null) return failed('RECOVERY_FAILED', refusal);
@@ -416,7 +465,7 @@ async function started(
     action,
     leastPauseMs: ASK_EVERY_MS,
     signal,
-    heard: (answer: Outcome) => {
+    heard: (answer: Answer) => {
       recovers ||= answer.code === 'APPLICATION_STARTING';
       heard(answer);
     },
@@ -461,5 +510,6 @@ async function ended(run: ApplicationRun, { isGracefulExit }: OwnLogic): Promise
   if (await isGracefulExit?.(ending, run.mainMark?.pid ?? 0))
     return stoppedByHand('it was shut down outside Holdfast');
   const how = ending.signal ?? `status ${ending.status ?? 'unknown'}`;
-  return { ...notRunning(`the process ended with ${how}${await run.lastOutput()}`), code };
+  const words = await run.lastOutput(ending.signal === null ? run.mayQuoteExit : run.mayQuote);
+  return { ...notRunning(`the process ended with ${how}${words}`), code };
 }

@@ -8,10 +8,13 @@
  * Reference: OCF Resource Agent API 1.1.
  */
 
+import { durationText } from '../../../lib/duration.ts';
 import { isEqual } from '../../../lib/equal.ts';
-import { HoldfastError, hasCode } from '../../../lib/error.ts';
+import { hasCode } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
+import { logsPointer } from '../../../lib/last-output.ts';
 import { isPopulated } from '../../../linux/process/cgroup.ts';
+import { addRemark } from '../../../linux/process/program-log.ts';
 import { type Variables, variablesIn } from '../../../linux/process/variables.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
 import { OK, type Outcome, type ResourceAgent } from '../../agent.ts';
@@ -21,6 +24,7 @@ import { misconfigured } from '../../parameters.ts';
 import { ApplicationRun } from '../../programs/application-run.ts';
 import { failoverEnvironment } from '../../programs/failover-environment.ts';
 import { type ProcessHomeOptions, ProcessHomes } from '../../programs/process-home.ts';
+import { type MayQuote, processesOf, Quoting } from '../../programs/quoting.ts';
 import { WIND_UP_MS } from '../../programs/start-progress.ts';
 import { STRAGGLERS_KILLED, stragglersEnd } from '../../programs/stragglers.ts';
 import { type OcfVerb, reasonIn } from './environment.ts';
@@ -37,10 +41,19 @@ const LOG_TAIL_BYTES = 4_096;
 /** The result of a probe is reused for this long, because a shell agent costs tens of milliseconds. */
 const PROBE_LASTS_MS: Millis = 5_000;
 
-/** OCF_ERR_INSTALLED and OCF_NOT_RUNNING. Pacemaker also reads both from a probe as "stopped". */
-const NOT_THERE: readonly number[] = [5, 7];
+/** The agent finds fault with its parameters or with this node. Its reason is about those, and not about a client. */
+const CANNOT_RUN: readonly number[] = [2, 3, 4, 5, 6];
+
+/** `not-installed`: the start has failed with OCF_ERR_INSTALLED. `ailing`: the last monitor has failed. */
+type Stage = 'prepared' | 'not-installed' | 'start-failed' | 'up' | 'ailing';
 
 type Probed = { readonly atMs: Millis; readonly outcome: Outcome };
+
+type MonitorOptions = {
+  readonly recurring?: boolean;
+  /** Whether the detail may have the agent's reason for this status. Default: it goes to the resource's log. */
+  readonly mayQuote?: (status: number) => boolean;
+};
 
 type OcfAction = Action<typeof ocfSchema>;
 
@@ -54,15 +67,17 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
   /** The resources that still ran after their last stop. */
   readonly #doubted = new Set<string>();
   /** How far each resource has come since its last stop. Missing: this daemon does not know. */
-  readonly #reached = new Map<string, 'prepared' | 'start-failed' | 'up'>();
+  readonly #reached = new Map<string, Stage>();
   /** The parameters with which the agent has last told whether the resource runs. */
   readonly #understood = new Map<string, OcfAction['parameters']>();
   readonly #probed = new Map<string, Probed>();
+  readonly #quoting: Quoting;
 
   constructor(options: OcfOptions) {
     super();
     this.#options = options;
     this.#homes = new ProcessHomes(options);
+    this.#quoting = new Quoting(options.clock);
   }
 
   /** Only for an agent that runs a process. Any other one may hold an address, which only its `stop` removes. */
@@ -94,7 +109,9 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     if (before !== undefined && clock.now() - before.atMs < PROBE_LASTS_MS) return before.outcome;
     const atMs = clock.now();
     await this.#checkParameters(action);
-    const probe = await this.#monitor(action);
+    const probe = await this.#monitor(action, {
+      mayQuote: (status) => CANNOT_RUN.includes(status),
+    });
     const outcome = preflightOf(probe);
     this.#probed.set(key, { atMs, outcome });
     return outcome;
@@ -108,15 +125,22 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     return OK;
   }
 
-  protected async onStart(action: OcfAction): Promise<Outcome> {
+  protected onStart(action: OcfAction): Promise<Outcome> {
+    const processes = () => processesOf(this.#homes.made(action));
+    return this.#quoting.start(action, { processes }, (mayQuote) => this.#start(action, mayQuote));
+  }
+
+  async #start(action: OcfAction, mayQuote: MayQuote): Promise<Outcome> {
+    const key = keyOf(action);
     await this.#checkParameters(action);
-    this.#probed.delete(keyOf(action));
-    const refusal = await this.#refusalOfParameters(action);
+    this.#probed.delete(key);
+    const refusal = await this.#refusalOfParameters(action, mayQuote);
     if (refusal !== null) return refusal;
-    if (this.#reached.get(keyOf(action)) === 'prepared')
-      this.#reached.set(keyOf(action), 'start-failed');
-    const outcome = await this.#inside(action, 'start', action.startTimeoutMs);
-    if (outcome.status === 0) this.#reached.set(keyOf(action), 'up');
+    const isFirst = ['prepared', 'not-installed'].includes(this.#reached.get(key) ?? '');
+    if (isFirst) this.#reached.set(key, 'start-failed');
+    const outcome = await this.#inside(action, 'start', action.startTimeoutMs, mayQuote);
+    if (outcome.status === 0) this.#reached.set(key, 'up');
+    else if (isFirst && outcome.status === 5) this.#reached.set(key, 'not-installed');
     return outcome;
   }
 
@@ -127,6 +151,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
   /** Without `start`: not every agent leaves a running resource alone. */
   protected override async onAdopt(action: OcfAction, cgroup: unknown): Promise<Outcome> {
     this.#reached.set(keyOf(action), 'up');
+    this.#quoting.noteServing(action);
     await this.#homes.make(action);
     if (cgroup !== this.#homes.made(action)) return notRunning('it has another cgroup');
     // A frozen process would fail the monitor, which judges it after the thaw.
@@ -142,6 +167,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     const untilMs = clock.now() + stopTimeoutMs;
     const outcome = await this.#inside(action, 'stop', stopTimeoutMs);
     if (outcome.status !== 0) return outcome;
+    if (this.#reached.get(keyOf(action)) === 'up') this.#quoting.noteGracefulStop(action);
     this.#reached.delete(keyOf(action));
     const bound = { clock, timeoutMs: untilMs - clock.now(), signal: action.signal };
     const haveEnded = await stragglersEnd(this.#homes.made(action), bound);
@@ -168,22 +194,31 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
    * Many agents fail every verb for a mistyped parameter. After a start, nothing could then prove that the resource is
    * down. So new parameters get a probe first. A failover needs none, because the standby's check has made it.
    */
-  async #refusalOfParameters(action: OcfAction): Promise<Outcome | null> {
+  async #refusalOfParameters(action: OcfAction, mayQuote: MayQuote): Promise<Outcome | null> {
     if (isEqual(this.#understood.get(keyOf(action)), action.parameters)) return null;
-    const probe = await this.#monitor(action);
+    const probe = await this.#monitor(action, { mayQuote });
     return isVerdict(probe) ? null : probe;
   }
 
-  /** What fails a start often fails the stop too, such as a missing program. Then there is nothing to stop. */
+  /**
+   * What fails a start often fails the stop too, such as a missing program. Then there is nothing to stop.
+   * An error of the monitor shows that only if the start has said the same, because the start may have got further.
+   */
   async #hasNeverRun(action: OcfAction): Promise<boolean> {
     const reached = this.#reached.get(keyOf(action));
-    if (reached !== 'start-failed') return reached === 'prepared';
-    return NOT_THERE.includes((await this.#monitor(action)).status);
+    if (reached !== 'start-failed' && reached !== 'not-installed') return reached === 'prepared';
+    const { status } = await this.#monitor(action);
+    return status === 7 || (status === 5 && reached === 'not-installed');
   }
 
   /** The resource may live outside the cgroup: in the kernel, or in another daemon. */
   async #stillRuns(action: OcfAction): Promise<Outcome | null> {
-    const failure = stillRuns(await this.#monitor(action));
+    const answer = await this.#monitor(action);
+    // Once the monitor has contradicted a stop, only its "not running" takes that back, and no error does.
+    const isOpen = this.#doubted.has(keyOf(action)) && answer.status !== 7;
+    const failure =
+      stillRuns(answer) ??
+      (isOpen ? failed('STOP_FAILED', `it ran after its last stop, and ${answer.detail}`) : null);
     if (failure === null) this.#doubted.delete(keyOf(action));
     else this.#doubted.add(keyOf(action));
     return failure;
@@ -210,6 +245,9 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     }
     this.#homes.boundLog(action);
     const outcome = await this.#monitor(action, { recurring: true });
+    const isRunning = isVerdict(outcome) && outcome.status !== 7;
+    if (['up', 'ailing'].includes(this.#reached.get(keyOf(action)) ?? ''))
+      this.#reached.set(keyOf(action), isRunning ? 'up' : 'ailing');
     return outcome.status === 8 ? { ...OK, detail: outcome.detail } : outcome;
   }
 
@@ -227,6 +265,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     action: OcfAction,
     verb: 'start' | 'stop' | 'reload',
     timeoutMs: Millis,
+    mayQuote: MayQuote = () => false,
   ): Promise<Outcome> {
     const program = this.#program(action);
     await this.#homes.make(action);
@@ -234,14 +273,19 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     const run = this.#run(action, environment);
     action.progress?.({ withinMs: timeoutMs + WIND_UP_MS });
     const end = await run.perform([program.path, verb], timeoutMs, action);
-    const message = run.logProblem ?? reasonIn(await run.output(LOG_TAIL_BYTES));
-    if (end.status !== null) return outcomeOfStatus(end.status, program.type, message);
+    const isQuoted = end.status !== 0 && mayQuote();
+    const message = run.logProblem ?? (isQuoted ? reasonIn(await run.output(LOG_TAIL_BYTES)) : '');
     const code = verb === 'start' ? 'START_TIMED_OUT' : 'ACTION_TIMED_OUT';
-    throw new HoldfastError(code, { agent: program.type, verb, how: end.how, said: message });
+    const outcome =
+      end.status === null
+        ? failed(code, [`${program.type} ${verb} ${end.how}`, message].filter(Boolean).join(': '))
+        : outcomeOfStatus(end.status, program.type, message);
+    return isQuoted ? outcome : withPointer(outcome, action);
   }
 
   /** Runs the agent outside the cgroup, for verbs that leave no process behind. */
-  async #monitor(action: OcfAction, { recurring = false } = {}): Promise<Outcome> {
+  async #monitor(action: OcfAction, options: MonitorOptions = {}): Promise<Outcome> {
+    const { recurring = false, mayQuote } = options;
     const program = this.#program(action);
     const call = {
       ...this.#callOf(action, 'monitor', action.monitorTimeoutMs * PART),
@@ -250,12 +294,19 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     };
     try {
       const { status, stderr } = await program.call(call, action.signal);
-      const outcome = outcomeOfStatus(status, program.type, reasonIn(stderr));
+      const reason = status === 0 ? '' : reasonIn(stderr);
+      const isQuoted = reason === '' || mayQuote?.(status) === true;
+      const outcome = outcomeOfStatus(status, program.type, isQuoted ? reason : '');
       if (isVerdict(outcome)) this.#understood.set(keyOf(action), action.parameters);
-      return outcome;
+      // "Not running" is the expected answer to a probe.
+      if (isQuoted || (status === 7 && !recurring)) return outcome;
+      void addRemark(this.#homes.logPath(action), reason);
+      return withPointer(outcome, action);
     } catch (error) {
-      if (hasCode(error, 'COMMAND_TIMED_OUT')) return failed('MONITOR_TIMED_OUT', error.message);
-      throw error;
+      if (!hasCode(error, 'COMMAND_TIMED_OUT')) throw error;
+      // The error has what the agent has printed.
+      const limit = durationText(call.timeoutMs);
+      return failed('MONITOR_TIMED_OUT', `${program.type} monitor took longer than ${limit}`);
     }
   }
 
@@ -264,6 +315,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
       clock: this.#options.clock,
       cgroup: this.#homes.made(action),
       logPath: this.#homes.logPath(action),
+      logsPointer: logsPointer(action),
       directory: null,
       environment,
       prefix: [],
@@ -307,6 +359,11 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
  */
 export function instanceOf(resource: string, group: string): string {
   return `${group}-${resource}-${group.length}`;
+}
+
+function withPointer(outcome: Outcome, action: OcfAction): Outcome {
+  if (outcome.status === 0) return outcome;
+  return { ...outcome, detail: outcome.detail + logsPointer(action) };
 }
 
 /** The monitor says that the resource runs, perhaps degraded, or that it does not. */

@@ -6,10 +6,11 @@
  * the machine, and counts for nothing after a reboot. It needs no free block on the disk.
  */
 
+import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
 import { mkdir, readlink, rename, rm, symlink } from '../../../linux/files.ts';
-import { textOf } from '../../../linux/kernel-files.ts';
+import { ignoring } from '../../../linux/host/path-walk.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
 import { OK, type Outcome } from '../../agent.ts';
 import { type Action, BaseAgent, keyOf } from '../../base-agent.ts';
@@ -19,12 +20,13 @@ import { BusySpells, isTrouble } from '../../programs/busy-spells.ts';
 import { readEnvironmentFile } from '../../programs/environment-file.ts';
 import { failoverEnvironment } from '../../programs/failover-environment.ts';
 import { type ProcessHomeOptions, ProcessHomes } from '../../programs/process-home.ts';
+import { processesOf, Quoting } from '../../programs/quoting.ts';
 import { ask } from '../../programs/readiness.ts';
 import { stepsSchema } from './manifest.ts';
 
 type StepsAction = Action<typeof stepsSchema>;
 
-/** `doubted`: the last probe was refused. `stop` may fail unless it is `done`: nothing may be left to undo. */
+/** `doubted`: the last probe has found the effect gone. `stop` may fail unless it is `done`: nothing may be left to undo. */
 const STAGES = ['begun', 'done', 'doubted'] as const;
 type Stage = (typeof STAGES)[number];
 
@@ -34,7 +36,9 @@ const PART = 0.9;
 const STOP_ONCE =
   'boot=$1; shift; case $(readlink "$0") in "done $boot") "$@" || exit;; *" $boot") "$@";; esac; rm -f "$0"';
 
-const boot = (): string => textOf('/proc/sys/kernel/random/boot_id').trim();
+let bootId: string | undefined;
+const boot = (): string =>
+  (bootId ??= readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim());
 
 export class StepsAgent extends BaseAgent<typeof stepsSchema> {
   protected readonly schema = stepsSchema;
@@ -43,11 +47,13 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
   readonly #homes: ProcessHomes;
   readonly #runs = new Map<string, ApplicationRun>();
   readonly #spells = new BusySpells();
+  readonly #quoting: Quoting;
 
   constructor(options: ProcessHomeOptions) {
     super();
     this.#options = options;
     this.#homes = new ProcessHomes(options);
+    this.#quoting = new Quoting(options.clock);
   }
 
   protected async onPreflight(action: StepsAction): Promise<Outcome> {
@@ -66,8 +72,16 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
   }
 
   protected async onStart(action: StepsAction): Promise<Outcome> {
-    const { parameters, startTimeoutMs } = action;
     const run = await this.#open(action);
+    const processes = () => processesOf(run.surroundings.cgroup);
+    return await this.#quoting.start(action, { processes }, (mayQuote) => {
+      run.mayQuote = mayQuote;
+      return this.#start(action, run);
+    });
+  }
+
+  async #start(action: StepsAction, run: ApplicationRun): Promise<Outcome> {
+    const { parameters, startTimeoutMs } = action;
     if ((await this.#stage(action)) === 'done') return OK;
     this.#spells.forget(action);
     await this.#note(action, 'begun');
@@ -83,6 +97,7 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
     const outcome = stage === null ? OK : await outcomeOf(() => this.#undo(action));
     await this.#homes.clear(action);
     if (stage === 'done' && outcome.status !== 0) return outcome;
+    if (stage === 'done') this.#quoting.noteGracefulStop(action);
     if (stage !== null) await rm(this.#link(action), { force: true });
     this.#runs.delete(keyOf(action));
     return OK;
@@ -108,14 +123,16 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
   protected async onMonitor(action: StepsAction): Promise<Outcome> {
     const stage = await this.#stage(action);
     if (stage === null || stage === 'begun') return notRunning('not started');
-    const { surroundings, suspended } = await this.#open(action);
-    if (suspended) return FROZEN;
+    const run = await this.#open(action);
+    if (run.suspended) return FROZEN;
     this.#homes.boundLog(action);
     const bound = { timeoutMs: action.monitorTimeoutMs * PART, signal: action.signal };
-    const answer = await ask(action.parameters.monitor, { ...surroundings, ...bound });
+    const answer = run.logWords(
+      await ask(action.parameters.monitor, { ...run.surroundings, ...bound }),
+    );
     const outcome = this.#spells.judge(action, answer, { now: this.#options.clock.now() });
     if (outcome.code === 'PROBE_CANNOT_RUN') return outcome;
-    if (outcome.code === 'APPLICATION_NOT_ANSWERING') await this.#note(action, 'doubted');
+    if (answer.isDenial) await this.#note(action, 'doubted');
     else if (stage === 'doubted' && !isTrouble(outcome)) await this.#note(action, 'done');
     return outcome;
   }
@@ -157,7 +174,10 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
   }
 
   async #stage(action: StepsAction): Promise<Stage | null> {
-    const noted = await readlink(this.#link(action)).catch(() => null); // There is no link.
+    // Any other error must not pass for a stop.
+    const noted = await readlink(this.#link(action))
+      .catch(ignoring('ENOENT', 'ENOTDIR'))
+      .catch(stepFailed);
     return STAGES.find((stage) => noted === `${stage} ${boot()}`) ?? null;
   }
 
@@ -169,7 +189,11 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
       await symlink(`${stage} ${boot()}`, `${link}.new`);
       await rename(`${link}.new`, link);
     } catch (cause) {
-      throw new HoldfastError('STEP_FAILED', { reason: String(cause) }, { cause });
+      stepFailed(cause);
     }
   }
+}
+
+function stepFailed(cause: unknown): never {
+  throw new HoldfastError('STEP_FAILED', { reason: String(cause) }, { cause });
 }

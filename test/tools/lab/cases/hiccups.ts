@@ -179,9 +179,11 @@ async function upsetSlowAgent(round: Round): Promise<void> {
   );
   const { output } = await site.holdfast('why pool', far);
   round.check(
-    "`why` on another node has the monitor's last words",
-    output.includes('the pool is sick'),
+    '`why` on another node points to the output, and does not quote the monitor',
+    /holdfast\s+logs\s+pool/.test(output) && !output.includes('the pool is sick'),
   );
+  const logs = await site.holdfast('logs pool', far);
+  round.check("`logs` has the monitor's last words", logs.output.includes('the pool is sick'));
   await site.apply(
     site.groups.map(({ definition }) => definition),
     '--prune',
