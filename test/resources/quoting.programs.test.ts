@@ -176,7 +176,8 @@ describe('steps', () => {
 describe('an OCF agent', () => {
   const install = (directory: string) => {
     const script = `#!/bin/sh
-      [ $1 = meta-data ] && exec echo '<resource-agent name="shop"><actions><action name="reload"/></actions></resource-agent>'
+      [ $1 = meta-data ] &&
+        exec echo '<resource-agent name="shop"><actions><action name="reload"/></actions></resource-agent>'
       [ -e ${directory}/ill ] || exit 0
       echo "ocf-exit-reason:$(cat ${directory}/card)" >&2
       [ -e ${directory}/hang ] && [ $1 = monitor ] && sleep 600; exit 1`;

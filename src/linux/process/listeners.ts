@@ -1,6 +1,6 @@
 /**
- * Asks the kernel whether a process waits for clients. Each network namespace has its own tables of sockets, so they are
- * read through the process, which may run in a container.
+ * Asks the kernel whether a process waits for clients. Each network namespace has its own tables of sockets, so they
+ * are read through the process, which may run in a container.
  *
  * Reference: proc_pid_net(5), proc_pid_fd(5).
  */

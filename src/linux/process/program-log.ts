@@ -93,7 +93,7 @@ const remarking = new SingleFlight<void>();
 /** By path. A probe that fails repeats itself each second. */
 const lastRemarks = new Map<string, string>();
 
-/** Adds what a probe has printed, unless it is a repetition or the disk is still busy with the last one. Never rejects. */
+/** Adds what a probe has printed, unless it repeats itself or the disk is still busy. Never rejects. */
 export async function addRemark(path: string, text: string): Promise<void> {
   if (text === '' || lastRemarks.get(path) === text) return;
   const lines = text.split('\n').map((line) => `${REMARK}${line}\n`);

@@ -29,7 +29,8 @@ const FIGURES = [
   /^(?:recovering [0-9A-F]{24}|performing end-of-recovery checkpoint), \d{1,9} MiB written$/,
   /^redo in progress, elapsed time: [\d.]{1,9} s, current LSN: [0-9A-F]{1,8}\/[0-9A-F]{1,8}$/,
   /^(?:syncing data directory|resetting unlogged relations)/,
-  /^InnoDB: (?:Starting (?:crash recovery|final batch|a batch)|To (?:recover|roll back): \d{1,9} (?:pages|rows)|Read redo log up to LSN=\d{1,15})/,
+  /^InnoDB: (?:Starting crash recovery|Read redo log up to LSN=\d{1,15})/,
+  /^InnoDB: (?:To recover:|Starting (?:final|a) batch to recover) \d{1,9} pages/,
   /(?<![\d.])\d{1,3}(?:\.\d{1,2})? ?%/,
 ];
 

@@ -29,7 +29,7 @@ import { readEnvironmentFile } from './environment-file.ts';
 /** The share of the start timeout that the lookup of a user may take. */
 const LOOKUP_SHARE = 0.9;
 
-/** The guardian would quote a stop command in the daemon's log, and must not wait for the disk of the resource's log. */
+/** The guardian would quote a stop command in the daemon's log, and must not wait for a log file. */
 const SILENTLY = ['/bin/sh', '-c', 'exec "$@" >/dev/null 2>&1', 'sh'];
 
 export type ProcessHomeOptions = {

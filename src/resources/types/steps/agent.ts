@@ -26,7 +26,7 @@ import { stepsSchema } from './manifest.ts';
 
 type StepsAction = Action<typeof stepsSchema>;
 
-/** `doubted`: the last probe has found the effect gone. `stop` may fail unless it is `done`: nothing may be left to undo. */
+/** `doubted`: a probe found the effect gone. `stop` may fail unless it is `done`: nothing may be left to undo. */
 const STAGES = ['begun', 'done', 'doubted'] as const;
 type Stage = (typeof STAGES)[number];
 
