@@ -8,7 +8,7 @@ import { readFile } from '../files.ts';
 import { linkOf, namesIn } from '../kernel-files.ts';
 import { Slices } from './slices.ts';
 
-/** Each finds the inode of a server's socket. The states are TCP_LISTEN, and for UDP that of a socket without a peer. */
+/** Each finds the inode of a server's socket. The state is TCP_LISTEN, or for UDP that without a peer. */
 const TCP = /^ *\d+: \S+ \S+ 0A(?: +\S+){5} +(\d+)/gm;
 const UDP = /^ *\d+: \S+ \S+ 07(?: +\S+){5} +(\d+)/gm;
 /** The flag is __SO_ACCEPTCON, and the type is SOCK_STREAM. */
