@@ -54,7 +54,8 @@ export const edited: GroupRule<'edited'> = (state, group, command) => {
 /** The entry that has taken the owner away had no line left for this. */
 function remarkOnRollback({ failedEdit }: GroupState): string {
   if (failedEdit?.failure !== null) return '';
-  return `; revision ${failedEdit.revision} was rolled back${exceptFor(failedEdit)}, because the group lost its owner during that edit`;
+  const outcome = `rolled back${exceptFor(failedEdit)}`;
+  return `; revision ${failedEdit.revision} was ${outcome}, because the group lost its owner during that edit`;
 }
 
 /** The order replaces the last one for this resource, and ends with the epoch. */

@@ -153,8 +153,9 @@ export function groupsFollowFile(names: readonly string[], changed: readonly str
 
 function adviceOnNewPrograms({ group: name, edit }: GroupStatus): readonly string[] {
   if (edit?.newPrograms === undefined) return [];
+  const changed = edit.newPrograms.join(' and ');
   return [
-    `the change of ${edit.newPrograms.join(' and ')} is not rolled back, because a new program may have converted the data`,
+    `the change of ${changed} is not rolled back, because a new program may have converted the data`,
     `correct the file; if the old program can still read the data, \`holdfast apply --rollback ${name}\` returns to it`,
   ];
 }
