@@ -43,6 +43,9 @@ export const ROUTED_LEVEL = 3;
 /** From this level on, the history records when each outage began, and the interruptions within an epoch. */
 export const OUTAGE_LEVEL = 3;
 
+/** From this level on, a new cluster has an identity, and an older one records its keys (`identity.ts`). */
+export const IDENTITY_LEVEL = 4;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'record-data': BASE_LEVEL,
   'stamp-data': BASE_LEVEL,
