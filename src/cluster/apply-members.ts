@@ -21,6 +21,7 @@ import {
 } from './apply-result.ts';
 import { withUnknownData } from './data-past.ts';
 import { MAX_MEMBER_NUMBER, type Member, memberNumberSchema } from './definition.ts';
+import { withLostEpochs } from './issued-keys.ts';
 import { isName, NAME_RULE } from './name.ts';
 import { withLostMembers } from './power-duty.ts';
 import { afterUnknownEpochs } from './predecessor.ts';
@@ -255,6 +256,7 @@ export const recover: Rule<'recover'> = (state, command) => {
       const left = isLost(group.owner) ? disowned(group) : group;
       return isLost(left.releaseTo) ? { ...left, releaseTo: null } : left;
     }),
+    ...withLostEpochs(state, { from: state.lastEpoch + 1, to: lastEpoch }),
     lastEpoch,
     mode: 'maintenance',
     recovered: true,

@@ -354,8 +354,8 @@ export const commandSchema = z.discriminatedUnion('kind', [
   }),
   // The group runs only this resource and what it needs, until it is set online (`up-to.ts`).
   kind('set-up-to', { group: name, resource: name, by }),
-  // Every member knows this feature level (`level.ts`).
-  kind('set-level', { level: counter }),
+  // Every member knows this feature level (`level.ts`). Only a founding leader adds `identity` (`identity.ts`).
+  kind('set-level', { level: counter, identity: name.optional() }),
   // Failures of a group, or losses of a node, no longer count up to this epoch.
   // With `late-writes`, the operator also vouches that the group's writes up to this epoch have ended.
   kind('forget-failures', {

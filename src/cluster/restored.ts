@@ -1,7 +1,7 @@
 /**
- * The first state of a cluster that is set up again from a backup. It keeps the name, and so the tag in the
- * reservation keys. Its epochs begin far above the old ones. So the first takeover preempts the old keys in the usual
- * way, and an old node that comes back finds a newer key. No disk is ever left without a reservation.
+ * The first state of a cluster that is set up again from a backup. It keeps the name and the identity, and so the tag
+ * in the reservation keys. Its epochs begin far above the old ones. So the first takeover preempts the old keys in the
+ * usual way, and an old node that comes back finds a newer key. No disk is ever left without a reservation.
  * The tombstones keep the old initiator names, or an old machine could write with its successor's registration.
  */
 import { apply } from './apply.ts';

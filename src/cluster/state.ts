@@ -52,6 +52,9 @@ export const FORMER_LIMIT = 8;
 export const RESTORABLE_LIMIT = 512;
 /** Epochs that are remembered for one disk. */
 export const WRITER_LIMIT = 8;
+/** Ranges of keys that are kept apart for one disk, and the disks that have such ranges. */
+export const KEY_RANGE_LIMIT = 8;
+export const KEYED_DISK_LIMIT = 65_535;
 /** Lines of the history about the repairs of one group. */
 export const REPAIR_LIMIT = 5;
 /** Lines of the history about the interruptions of one epoch. */
@@ -131,16 +134,26 @@ export const locationPreferenceSchema = fields({ ...locationPreferenceFields, by
 const powerDutySchema = fields({ epoch, node: text, bootId: text });
 export type PowerDuty = z.infer<typeof powerDutySchema>;
 
+/** Traces and read-only users see no value below the key `parameters`. */
+const diskFields = { parameters: fields({ identity: text }) };
+
 /** The newest epochs that had one disk (`disk-past.ts`). */
 const diskWritersSchema = fields({
-  /** Traces and read-only users see no value below this key. */
-  parameters: fields({ identity: text }),
+  ...diskFields,
   /** Oldest first. `clean`: all its writes have ended. */
   epochs: list(fields({ epoch, clean: z.boolean() }), WRITER_LIMIT),
   /** Each epoch that the list lacks has stopped cleanly. */
   isComplete: z.boolean(),
 });
 export type DiskWriters = z.infer<typeof diskWritersSchema>;
+
+/** The reservation keys of these epochs, both included. `number` is that of the member; missing: of any member. */
+const keyRangeSchema = fields({ from: epoch, to: epoch, number: memberNumberSchema.optional() });
+export type KeyRange = z.infer<typeof keyRangeSchema>;
+
+/** The keys that were issued for one disk (`issued-keys.ts`). */
+const diskKeysSchema = fields({ ...diskFields, ranges: list(keyRangeSchema, KEY_RANGE_LIMIT) });
+export type DiskKeys = z.infer<typeof diskKeysSchema>;
 
 const revisionFields = { revision: counter, definition: groupDefinitionSchema };
 const revisionSchema = fields(revisionFields);
@@ -408,7 +421,12 @@ export const historyEntrySchema = fields({
 export type HistoryEntry = z.infer<typeof historyEntrySchema>;
 
 export const stateSchema = fields({
+  /** The name of the cluster. */
   clusterId: name.nullable(),
+  /** Random, and never changed (`identity.ts`). Missing: an older release has founded the cluster. */
+  identity: name.optional(),
+  /** Only without an `identity`, from `IDENTITY_LEVEL` on. The disk that was assigned last comes last. */
+  issuedKeys: list(diskKeysSchema, KEYED_DISK_LIMIT).optional(),
   firstEpoch: epoch,
   /** The newest epoch that was given out; `firstEpoch - 1` before the first one. */
   lastEpoch: epoch,

@@ -4,7 +4,8 @@
  */
 
 import type { Command } from '../cluster/command.ts';
-import { commonLevel, FEATURE_LEVEL } from '../cluster/level.ts';
+import { takesIdentity } from '../cluster/identity.ts';
+import { commonLevel, FEATURE_LEVEL, FIRST_LEVEL } from '../cluster/level.ts';
 import { groupOf } from '../cluster/queries.ts';
 import { volumeOf } from '../cluster/volume-queries.ts';
 import { nodeView } from '../detector/view.ts';
@@ -25,7 +26,8 @@ export function bootstrap(input: PlannerInput): readonly Proposal[] {
     ...createCluster(input),
     ...admitMembers(input),
     ...level,
-    ...setWitness(input),
+    // The witness's record names the identity, which comes with the level.
+    ...(level.length > 0 || input.state.level > FIRST_LEVEL ? setWitness(input) : []),
     ...defineVolumes(input),
     // A definition may need the level, and the leader appends no command that the committed level forbids.
     ...(level.length > 0 ? [] : defineGroups(input)),
@@ -60,8 +62,12 @@ function admitMembers({ state, bootstrapMembers }: PlannerInput): readonly Propo
     }));
 }
 
-/** A new cluster starts at the highest level that all its live members know. */
-function foundLevel({ state, view, bootstrapMembers }: PlannerInput): readonly Proposal[] {
+/**
+ * A new cluster starts at the highest level that all its live members know. Its identity is the founding leader's
+ * incarnation, which each daemon draws at its start. So two clusters differ even if all their files are equal.
+ */
+function foundLevel(input: PlannerInput): readonly Proposal[] {
+  const { state, view, bootstrapMembers, incarnation } = input;
   const isFounded = state.clusterId !== null && state.level >= FEATURE_LEVEL;
   if (isFounded || state.lastEpoch >= state.firstEpoch) return [];
   // A member that has joined is not in the file.
@@ -69,7 +75,9 @@ function foundLevel({ state, view, bootstrapMembers }: PlannerInput): readonly P
   const known = nodes.map((node) => nodeView(view, node));
   const heard = known.filter((seen) => seen?.state === 'alive');
   const level = commonLevel(heard.map((seen) => seen?.level));
-  return level > state.level ? [{ key: 'set-level', command: { kind: 'set-level', level } }] : [];
+  if (level <= state.level) return [];
+  const identity = takesIdentity(state, level) && { identity: incarnation.toString(36) };
+  return [{ key: 'set-level', command: { kind: 'set-level', level, ...identity } }];
 }
 
 function setWitness({ state, bootstrapWitness: address }: PlannerInput): readonly Proposal[] {

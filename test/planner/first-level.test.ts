@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { BASE_LEVEL, FEATURE_LEVEL, FIRST_LEVEL } from '../../src/cluster/level.ts';
 import { bootstrap } from '../../src/planner/bootstrap.ts';
-import { definition, founded, member } from '../cluster/a-cluster.ts';
+import { applyAll, definition, founded, member } from '../cluster/a-cluster.ts';
 import { alive, dead, Leader, type Seen } from './a-plan.ts';
 
 /** n1 has founded the cluster, and the others have joined. */
@@ -26,4 +26,13 @@ it('rises only to the level of a member that runs the previous release', () => {
 
 it('stays while a member that has joined knows no higher one', () => {
   expect(proposed(alive({ level: FIRST_LEVEL }))).toEqual(['define:db']);
+});
+
+it('comes with an identity that does not follow from the files', () => {
+  const input = new Leader(founded, { n1: alive({ level: FEATURE_LEVEL }) }).input();
+  const [first, second] = [1, 2].map((incarnation) => {
+    const commands = bootstrap({ ...input, incarnation }).map(({ command }) => command);
+    return applyAll(founded, ...commands).identity;
+  });
+  expect(new Set([first, second, undefined]).size).toBe(3);
 });
