@@ -20,6 +20,7 @@ import {
 import type { Mode } from './command.ts';
 import { withServedData } from './data-past.ts';
 import { clashFor } from './initiators.ts';
+import { withIssuedKey } from './issued-keys.ts';
 import { mirrorObjection } from './mirror.ts';
 import { withServedAddresses } from './new-addresses.ts';
 import { hasPowerFence, powerDutyOf, powerTargets } from './power-duty.ts';
@@ -67,7 +68,7 @@ export const assign: GroupRule<'assign'> = (state, group, command) => {
     releaseReason: 'failover',
     unfinished: [...stillUnfinished, { epoch, node, secretHash: null }],
   };
-  const given = { ...state, lastEpoch: epoch };
+  const given = withIssuedKey({ ...state, lastEpoch: epoch }, next.definition, { node, epoch });
   const died = showsDeath(evidence);
   const after = died && group.owner !== null ? withLoss(given, group.owner, group.epoch) : given;
   return acceptGroup(after, assigned, { event: 'assigned', node, from, reason, evidence, timings });

@@ -12,6 +12,7 @@ import {
 } from './apply-result.ts';
 import { withFirstDataEntries } from './data-past.ts';
 import { acceptLateWrites } from './disk-past.ts';
+import { distinctionAt } from './identity.ts';
 import { BASE_LEVEL, FEATURE_LEVEL } from './level.ts';
 import { groupOf, inMaintenance, memberOf, modeOf } from './queries.ts';
 import type { GroupState } from './state.ts';
@@ -74,7 +75,8 @@ export const setUpTo: GroupRule<'set-up-to'> = (state, group, { group: name, res
 };
 
 /** The level only rises. */
-export const setLevel: Rule<'set-level'> = (state, { level }) => {
+export const setLevel: Rule<'set-level'> = (state, command) => {
+  const { level } = command;
   // Only a faulty proposer gets here: a newer release writes this entry in a format that this one cannot read.
   if (level > FEATURE_LEVEL) {
     return refuse('FEATURE_LEVEL_LOW', `level ${level}; this release knows ${FEATURE_LEVEL}`);
@@ -82,7 +84,8 @@ export const setLevel: Rule<'set-level'> = (state, { level }) => {
   if (level <= state.level) return accept(state);
   const beginsRecords = state.level < BASE_LEVEL && level >= BASE_LEVEL;
   const groups = beginsRecords ? mapValues(state.groups, withFirstDataEntries) : state.groups;
-  return accept({ ...state, level, groups }, { event: 'level', detail: `${level}` });
+  const raised = { ...state, ...distinctionAt(state, command), level, groups };
+  return accept(raised, { event: 'level', detail: `${level}` });
 };
 
 export const forgetFailures: Rule<'forget-failures'> = (state, command) => {

@@ -107,9 +107,10 @@ export function groupsChanged(
   after: ClusterState,
   named: GroupId | null,
 ): readonly GroupId[] | undefined {
-  // No rule for a group reads the history or the counter of epochs.
+  // No rule for a group reads the history, the counter of epochs or the record of keys.
+  const unread = ['history', 'lastEpoch', 'issuedKeys'];
   const changed = (Object.keys(after) as (keyof ClusterState)[]).filter(
-    (field) => field !== 'history' && field !== 'lastEpoch' && after[field] !== before[field],
+    (field) => !unread.includes(field) && after[field] !== before[field],
   );
   if (changed.length === 0) return [];
   if (named === null || changed.some((field) => field !== 'groups')) return undefined;
