@@ -39,6 +39,7 @@ type Member = { readonly node: number; readonly epoch: Epoch };
 
 /** `members` and `lastEpoch` come from one committed state. */
 export type SharedView = {
+  /** With the cluster's identity, if it has one (`cluster/identity.ts`). */
   readonly clusterId: string;
   readonly self: Member;
   /** Every member that may write: also those that join, and those that have not unmounted yet. */
@@ -88,11 +89,12 @@ export class SharedDisk {
   }
 
   /** Checks that the disk answers and can carry a volume. It changes nothing. */
-  preflight(clusterId: string, deadline: AbortSignal): Promise<Outcome> {
+  preflight(uniqueName: string, deadline: AbortSignal): Promise<Outcome> {
     return checked({ ...this.#definition, clock: this.#clock, signal: deadline }, ({ signal }) =>
       this.#withDisk(signal, async ({ device }) => {
         // A join that fails on a foreign key would stop all members for nothing.
-        const foreign = await checkKeys(device, { clusterId, signal, lastEpoch: MAX_EPOCH });
+        const tag = clusterTag(uniqueName);
+        const foreign = await checkKeys(device, { tag, signal, lastEpoch: MAX_EPOCH });
         if (foreign !== null) return foreign;
         await device.probe(signal);
         return OK;

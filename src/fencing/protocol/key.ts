@@ -4,6 +4,7 @@
  * The key is a fencing token that the disk enforces. Any node can tell which of two keys is older without asking
  * another node. Reference: SPC-4 §5.13.
  */
+import type { KeyRange } from '../../cluster/state.ts';
 import { assert } from '../../lib/assert.ts';
 import { type Epoch, MAX_EPOCH } from '../../lib/ids.ts';
 import type { ReservationKey } from '../fence-device.ts';
@@ -23,12 +24,12 @@ export type Standing = 'mine' | 'own-older' | 'older' | 'rival' | 'foreign';
 const MAX_16_BITS = 0xffff;
 
 /**
- * The cluster's 16 bits in each key: FNV-1a (32 bits) of the cluster id, folded, never 0. Two
+ * The cluster's 16 bits in each key: FNV-1a (32 bits) of its unique name (`cluster/identity.ts`), folded, never 0. Two
  * clusters collide with a chance of 1 in 65535; a LUN belongs to one group of one cluster.
  */
-export function clusterTag(clusterId: string): number {
+export function clusterTag(uniqueName: string): number {
   let hash = 0x811c9dc5;
-  for (const byte of new TextEncoder().encode(clusterId)) {
+  for (const byte of new TextEncoder().encode(uniqueName)) {
     hash = Math.imul(hash ^ byte, 0x01000193);
   }
   const folded = ((hash >>> 16) ^ hash) & MAX_16_BITS;
@@ -54,6 +55,23 @@ export function unpackKey(key: ReservationKey): KeyParts {
 /** Does the key carry our cluster's tag? */
 export function isOurs(key: ReservationKey, tag: number): boolean {
   return tag !== 0 && unpackKey(key).tag === tag;
+}
+
+/**
+ * The newest of these keys, unless the log has issued it for this disk. All of them carry the cluster's tag. An older
+ * key needs no proof: beside a newer key of ours, it is the leftover of a node that we have fenced.
+ */
+export function unissuedAmong(
+  keys: readonly ReservationKey[],
+  issued: readonly KeyRange[],
+): ReservationKey | undefined {
+  const newest = Math.max(...keys.map((key) => unpackKey(key).epoch));
+  return keys.find((key) => {
+    const { node, epoch } = unpackKey(key);
+    const covers = ({ from, to, number = node }: KeyRange) =>
+      from <= epoch && epoch <= to && number === node;
+    return epoch === newest && !issued.some(covers);
+  });
 }
 
 /** Compares by epoch. Two nodes never share an epoch (P1). If they did, each would see a rival. */

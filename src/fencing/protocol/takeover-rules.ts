@@ -1,7 +1,7 @@
 /** The rules of a takeover: which keys forbid it, which keys it preempts, and when a late write is possible. */
 import type { Epoch } from '../../lib/ids.ts';
 import { type ReservationKey, registrantsWrite } from '../fence-device.ts';
-import { standing, unpackKey } from './key.ts';
+import { standing, unissuedAmong, unpackKey } from './key.ts';
 import type { Facts, TakeoverFailed, TakeoverFailure } from './takeover-state.ts';
 
 /** Records the keys. Each other key stays in `unaborted` until its abort is confirmed. */
@@ -46,6 +46,9 @@ export function obstacle(facts: Facts): TakeoverFailed | null {
   const { goal } = facts;
   const foreign = facts.keys.find((key) => standing(goal.key, key) === 'foreign');
   if (foreign !== undefined) return failed('FOREIGN_RESERVATION', foreign);
+  const namesake = goal.issued && unissuedAmong(facts.keys, goal.issued);
+  if (namesake !== undefined && namesake !== goal.key)
+    return failed('FOREIGN_RESERVATION', namesake);
   const rivals = facts.keys.filter((key) => standing(goal.key, key) === 'rival');
   const unheardOf = rivals.find((key) => unpackKey(key).epoch > goal.lastEpoch);
   if (unheardOf !== undefined) return failed('STATE_ROLLED_BACK', unheardOf);

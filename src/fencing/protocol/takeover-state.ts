@@ -1,5 +1,6 @@
 /** The goal, the states and the results of a takeover. `takeover.ts` has the steps. */
 import type { DiskPast } from '../../cluster/disk-past.ts';
+import type { KeyRange } from '../../cluster/state.ts';
 import type { Epoch } from '../../lib/ids.ts';
 import type { PathId, PrReply, ReservationKey, ReservationType } from '../fence-device.ts';
 import type { ProtocolStep } from './protocol-step.ts';
@@ -24,6 +25,8 @@ export type TakeoverGoal = {
   readonly predecessor?: Epoch | undefined;
   /** Used only if the target has no reset: see `pastRulesOut`. */
   readonly past?: DiskPast | undefined;
+  /** The keys that the log has issued for this disk. Missing: the tag alone shows whose a key is. */
+  readonly issued?: readonly KeyRange[] | undefined;
   /** Highest epoch that the cluster is known to have committed. */
   readonly lastEpoch: Epoch;
   /** False only for a target without PTPL_C that the operator accepted. */

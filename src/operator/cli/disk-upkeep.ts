@@ -7,6 +7,7 @@
  */
 
 import { randomInt } from 'node:crypto';
+import { uniqueNameOf } from '../../cluster/identity.ts';
 import { clusterTag, formatKey, isOurs, unpackKey } from '../../fencing/protocol/key.ts';
 import { verificationKeys } from '../../fencing/verify/keys.ts';
 import { converse, look, type OnDisk, release } from '../../fencing/verify/release.ts';
@@ -18,7 +19,14 @@ import { contentOf, type FilesystemType, format, sizeOf } from '../../linux/disk
 import { readSuperblock } from '../../linux/disk/superblock.ts';
 import { lockTable } from '../../volume/gfs2/preflight.ts';
 import type { ClusterStatus } from '../api/operator.ts';
-import { type CommandContext, interruptible, printResult, statusOf, usage } from './command.ts';
+import {
+  type CommandContext,
+  interruptible,
+  printResult,
+  stateOf,
+  statusOf,
+  usage,
+} from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { counted } from './render-faults.ts';
 import { type VolumeFormat, volumeFormat } from './volume-format.ts';
@@ -66,7 +74,8 @@ export async function releaseDisk(
 async function askDaemon(context: CommandContext): Promise<Known> {
   try {
     const { clusterId, data } = await statusOf(context);
-    return { tag: clusterTag(clusterId), status: data };
+    const { identity } = await stateOf(context);
+    return { tag: clusterTag(uniqueNameOf({ clusterId, identity })), status: data };
   } catch (error) {
     // Without a daemon, the operator takes the responsibility with `--force`.
     if (hasCode(error, 'DAEMON_UNREACHABLE')) return null;

@@ -188,6 +188,14 @@ describe('a takeover stops', () => {
     expect(run(GOAL, on(target)).end).toEqual(end);
   });
 
+  it.each([10, 500])('at the key of a namesake in epoch %i, before it registers', (epoch) => {
+    const target = disk();
+    given(target, 'x:a', register(key(1, epoch)), reserve(key(1, epoch), 1));
+    const { end } = run({ ...GOAL, issued: [{ from: 9, to: 9 }] }, on(target));
+    expect(end).toEqual({ kind: 'failed', code: 'FOREIGN_RESERVATION', by: key(1, epoch) });
+    expect([...target.inspect().registrations.keys()]).toEqual(['x:a']);
+  });
+
   it('at a key of a stranger, even one that does not hold', () => {
     const target = disk();
     given(target, 'n1:a', register(key(1, 10)), reserve(key(1, 10), 1));

@@ -11,6 +11,7 @@
  */
 import { z } from 'zod';
 import type { ResourceDefinition } from '../../../cluster/definition.ts';
+import { keysIssuedFor } from '../../../cluster/issued-keys.ts';
 import { PATH_TIMEOUT_MS } from '../../../fencing/conversation.ts';
 import {
   type DeviceChoice,
@@ -48,6 +49,7 @@ import {
   checked,
   checkKeys,
   failed,
+  foreignKey,
   guarded,
   LATE,
   notIdle,
@@ -188,7 +190,7 @@ class DiskAgent {
       if (!capabilities.types.includes(typeOn(device, parameters))) {
         return failed('RESERVATION_TYPE_UNSUPPORTED');
       }
-      const obstacle = await checkKeys(device, context);
+      const obstacle = await checkKeys(device, { ...context, ...issuerOf(definition, context) });
       if (obstacle !== null) return obstacle;
       await device.probe(signal);
       if (signal.aborted) return LATE;
@@ -212,6 +214,7 @@ class DiskAgent {
       // The proof runs while the takeover reads. The takeover awaits it before its first change.
       const proving = this.#makeIdle(device);
       proving.catch(() => {}); // Awaited below.
+      const { tag, issued } = issuerOf(definition, context);
       try {
         const result = await this.#fence.takeOver({
           device,
@@ -222,6 +225,7 @@ class DiskAgent {
           type: typeOn(device, parameters),
           predecessorFenced: context.predecessorFenced,
           predecessor: context.predecessor,
+          issued,
           past: context.diskPasts?.[definition.name],
           lastEpoch: Math.max(context.lastEpoch, context.epoch),
           volatileReservations: parameters.volatileReservations,
@@ -230,7 +234,11 @@ class DiskAgent {
         });
         const proof = await proving;
         if (!proof.ok) return notIdle(proof.error);
-        if (!result.ok) return failed(result.error.code, result.error.detail);
+        if (!result.ok) {
+          const { code, by, detail } = result.error;
+          const isForeign = code === 'FOREIGN_RESERVATION' && by !== null;
+          return isForeign ? foreignKey(BigInt(by), tag) : failed(code, detail);
+        }
         await proof.value.dropPages();
         this.#taken.set(taken, { epoch: context.epoch, device, held: result.value });
         return { ...OK, detail: summary(result.value) };
@@ -420,8 +428,18 @@ class DiskAgent {
   }
 }
 
-function keyIn({ clusterId, nodeNumber, epoch }: ActionContext) {
-  return packKey({ tag: clusterTag(clusterId), node: nodeNumber, epoch });
+function tagIn({ clusterId, uniqueName = clusterId }: ActionContext): number {
+  return clusterTag(uniqueName);
+}
+
+function keyIn(context: ActionContext) {
+  return packKey({ tag: tagIn(context), node: context.nodeNumber, epoch: context.epoch });
+}
+
+/** What tells the keys of this cluster from all others on this disk. */
+function issuerOf(definition: ResourceDefinition, context: ActionContext) {
+  const { issuedKeys } = context;
+  return { tag: tagIn(context), issued: issuedKeys && keysIssuedFor(issuedKeys, definition) };
 }
 
 function samePaths(open: OpenDevice, devices: readonly string[]): boolean {

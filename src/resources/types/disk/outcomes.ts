@@ -1,16 +1,18 @@
 /** Turns what the disk agent finds into OCF outcomes. */
+import type { KeyRange } from '../../../cluster/state.ts';
 import { askPaths } from '../../../fencing/ask-paths.ts';
 import { PATH_TIMEOUT_MS } from '../../../fencing/conversation.ts';
 import type { Defend, DiskVerdict, Held } from '../../../fencing/fence.ts';
 import {
   type FenceDevice,
   pastAttentions,
+  type ReservationKey,
   type ReservationType,
   registrantsWrite,
   unanswered,
 } from '../../../fencing/fence-device.ts';
 import type { NotIdle } from '../../../fencing/idle-proof.ts';
-import { clusterTag, formatKey, isOurs, unpackKey } from '../../../fencing/protocol/key.ts';
+import { formatKey, isOurs, unissuedAmong, unpackKey } from '../../../fencing/protocol/key.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
@@ -64,6 +66,14 @@ export function summary({ rounds, commands, wasReset, guaranteed }: Held): strin
   return `${commands} commands in ${rounds} round(s)${reset}${doubt}`;
 }
 
+/** `tag` is that of this cluster. */
+export function foreignKey(key: ReservationKey, tag: number): Outcome {
+  const whose = isOurs(key, tag)
+    ? ', of another cluster with this name, or of this one before its log went back in time'
+    : '';
+  return failed('FOREIGN_RESERVATION', `key ${formatKey(key)}${whose}`);
+}
+
 /**
  * Fails for a key of another cluster, or of an epoch that this cluster does not know. Null if there is none.
  *
@@ -71,7 +81,10 @@ export function summary({ rounds, commands, wasReset, guaranteed }: Held): strin
  */
 export async function checkKeys(
   device: FenceDevice,
-  context: Pick<ActionContext, 'clusterId' | 'lastEpoch' | 'signal'>,
+  context: Pick<ActionContext, 'lastEpoch' | 'signal'> & {
+    readonly tag: number;
+    readonly issued?: readonly KeyRange[] | undefined;
+  },
 ): Promise<Outcome | null> {
   const keys = await askPaths(await device.paths(), context.signal, async (path, signal) => {
     const reply = await pastAttentions(() => device.execute({ kind: 'read-keys', path }, signal));
@@ -79,9 +92,9 @@ export async function checkKeys(
     if (reply.kind !== 'not-supported') throw unanswered(reply.kind, path);
     throw new HoldfastError('RESERVATIONS_UNSUPPORTED', { path });
   });
-  const tag = clusterTag(context.clusterId);
-  const foreign = keys.find((key) => !isOurs(key, tag));
-  if (foreign !== undefined) return failed('FOREIGN_RESERVATION', `key ${formatKey(foreign)}`);
+  const { tag, issued } = context;
+  const foreign = keys.find((key) => !isOurs(key, tag)) ?? (issued && unissuedAmong(keys, issued));
+  if (foreign !== undefined) return foreignKey(foreign, tag);
   const newer = keys.find((key) => unpackKey(key).epoch > context.lastEpoch);
   return newer === undefined ? null : failed('STATE_ROLLED_BACK', `key ${formatKey(newer)}`);
 }

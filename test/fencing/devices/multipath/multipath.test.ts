@@ -233,10 +233,11 @@ describe('an owner whose paths come and go', () => {
   });
 
   it('leaves a standby eligible until its last path is lost', async () => {
+    const context = { ...contextOf(), tag: 1 };
     room.dead.add('sda');
-    expect(await checkKeys(room.device('n1'), contextOf())).toBeNull();
+    expect(await checkKeys(room.device('n1'), context)).toBeNull();
     room.dead.add('sdb');
-    await expect(checkKeys(room.device('n1'), contextOf())).rejects.toMatchObject({
+    await expect(checkKeys(room.device('n1'), context)).rejects.toMatchObject({
       code: 'DISK_PATHS_LOST',
     });
   });
