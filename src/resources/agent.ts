@@ -6,6 +6,7 @@ import type { Reason } from '../cluster/command.ts';
 import type { ResourceDefinition } from '../cluster/definition.ts';
 import type { DiskPast } from '../cluster/disk-past.ts';
 import type { DataRecord, DataStamp, ExpectedData } from '../cluster/service-data.ts';
+import type { DiskKeys } from '../cluster/state.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
 import type { Teardown } from '../linux/teardown.ts';
@@ -14,7 +15,10 @@ export type ActionContext = {
   readonly group: GroupId;
   readonly node: NodeId;
   readonly nodeNumber: number;
+  /** The name of the cluster. Another cluster may have the same. */
   readonly clusterId: string;
+  /** For all that other machines see (`cluster/identity.ts`). Missing: it is `clusterId`. */
+  readonly uniqueName?: string | undefined;
   readonly epoch: Epoch;
   readonly reason: Reason;
   readonly previousOwner: NodeId | null;
@@ -32,6 +36,8 @@ export type ActionContext = {
   readonly predecessor?: Epoch | undefined;
   /** For each disk, by its name: the epochs that may have written to it. */
   readonly diskPasts?: Readonly<Record<string, DiskPast>>;
+  /** The keys that the log has issued (`cluster/issued-keys.ts`). Missing: the cluster keeps no such record. */
+  readonly issuedKeys?: readonly DiskKeys[] | undefined;
   /** Highest epoch the cluster has ever committed: a newer key on the disk is STATE_ROLLED_BACK. */
   readonly lastEpoch: Epoch;
   /**

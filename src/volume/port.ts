@@ -14,9 +14,11 @@ import type { VolumeDefinition } from '../cluster/definition.ts';
 import type { LeaseEnd } from '../lease/node-lease.ts';
 import type { Epoch, NodeId } from '../lib/ids.ts';
 
-/** One membership of this node. Its key is made of `clusterId`, `nodeNumber` and `epoch`. */
+/** One membership of this node. Its key is made of `uniqueName`, `nodeNumber` and `epoch`. */
 export type Mount = {
   readonly clusterId: string;
+  /** See `cluster/identity.ts`. Missing: it is `clusterId`. */
+  readonly uniqueName?: string;
   /** The parameters of the disk are resolved for this node. */
   readonly definition: VolumeDefinition;
   readonly lockspaceId: number;

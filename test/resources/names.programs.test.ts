@@ -96,3 +96,11 @@ describe('two applications whose names read the same when they are joined', () =
     expect(await agent.monitor(...first)).toMatchObject({ status: 0 });
   });
 });
+
+it('two clusters of one name get different MAC addresses', () => {
+  const macs = ['lab', 'lab#x', 'lab#y', undefined].map((uniqueName) =>
+    derivedMac('mac', { clusterId: 'lab', uniqueName, group: 'web' }),
+  );
+  // A cluster without an identity keeps the address that its clients know.
+  expect([new Set(macs).size, macs[3]]).toEqual([3, macs[0]]);
+});

@@ -10,6 +10,8 @@ import { counter, epoch, list, name, table, text } from '../../lib/schema.ts';
 export const handoverSchema = z.object({
   node: name,
   nodeNumber: counter,
+  /** The reservation key and the virtual MACs follow from it. Missing: the cluster has no identity. */
+  uniqueName: name.optional(),
   volumeDirectories: table(text).optional(),
   /**
    * `definition` is what runs, also in the middle of an edit. `unmanaged` also covers the maintenance of the group, the

@@ -23,6 +23,8 @@
 import type { Command, CommandOf } from '../../cluster/command.ts';
 import { criticalIn } from '../../cluster/critical.ts';
 import { withNeeds } from '../../cluster/dependencies.ts';
+import { uniqueNameOf } from '../../cluster/identity.ts';
+import { recordAbout } from '../../cluster/issued-keys.ts';
 import { OUTAGE_LEVEL } from '../../cluster/level.ts';
 import { fatalFailureOf, newcomersOf } from '../../cluster/level-2-edits.ts';
 import { newAddressesOf } from '../../cluster/new-addresses.ts';
@@ -134,10 +136,11 @@ export class OwnedGroup extends Part<keyof Node> {
     const configured = contextOf(node, group);
     const resources = withTimeToStart(configured.resources, group);
     this.reporter = new ResourceReporter(configured.resources, resources);
-    const { nodeNumber, volumeDirectories } = inherited ?? configured;
+    const { nodeNumber, uniqueName, volumeDirectories } = inherited ?? configured;
     this.context = {
       ...configured,
       nodeNumber,
+      ...(uniqueName !== undefined && { uniqueName }),
       ...(volumeDirectories && { volumeDirectories }),
       resources,
       ...(inherited ? { clean: group.foundClean } : leftBehind(group)),
@@ -780,11 +783,14 @@ export function contextOf(
   { config, replica }: Context<'config' | 'replica'>,
   group: GroupState,
 ): GroupContext {
+  const { identity, issuedKeys } = replica.state;
   return {
     group: group.definition.group,
     node: config.node,
     nodeNumber: replica.state.members[config.node]?.member.number ?? 0,
     clusterId: config.clusterId,
+    ...(identity !== undefined && { uniqueName: uniqueNameOf(replica.state) }),
+    ...(issuedKeys && { issuedKeys: recordAbout(issuedKeys, group.definition) }),
     epoch: group.epoch,
     reason: group.reason,
     previousOwner: group.previousOwner,

@@ -29,7 +29,7 @@ export class Preflight extends Part<'config' | 'replica' | 'raft' | 'witness' | 
   private readonly known = new Map<GroupId, PreflightResult>();
   private readonly checking = new Map<GroupId, Check>();
   /**
-   * Verdicts of STATE_ROLLED_BACK that are held back. A new owner's key can reach the disk before its
+   * Verdicts about an unknown key that are held back. A new owner's key can reach the disk before its
    * `assign` reaches this node.
    */
   private readonly doubted = new Map<GroupId, PreflightResult & { readonly untilMs: Millis }>();
@@ -63,7 +63,10 @@ export class Preflight extends Part<'config' | 'replica' | 'raft' | 'witness' | 
         const cause = { code: code ?? warning, ...(detail && { detail }) };
         const verdict = { ...check, group, eligible: code === null, ...cause };
         const hasOtherAccounts = this.noteAccounts(group, event.accounts);
-        if (code !== 'STATE_ROLLED_BACK') return this.accept(verdict, now, hasOtherAccounts);
+        const mayBeEarly =
+          code === 'STATE_ROLLED_BACK' ||
+          (code === 'FOREIGN_RESERVATION' && replica.state.issuedKeys !== undefined);
+        if (!mayBeEarly) return this.accept(verdict, now, hasOtherAccounts);
         this.doubted.set(group, { ...verdict, untilMs: now + config.timeouts.silenceMs });
         return this.resolveDoubts(now);
       }

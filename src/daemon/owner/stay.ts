@@ -46,10 +46,11 @@ export function handoverOf(
   { definitions, unmanaged, inheritance }: GroupResources,
   { context, state, stay, unproven, awaitsDaemon, isExtended }: Facts,
 ): Handover {
-  const { node, nodeNumber, volumeDirectories } = context;
+  const { node, nodeNumber, uniqueName, volumeDirectories } = context;
   return {
     node,
     nodeNumber,
+    ...(uniqueName !== undefined && { uniqueName }),
     ...(volumeDirectories && { volumeDirectories }),
     state: { ...state, definition: { ...state.definition, resources: definitions }, unmanaged },
     ...inheritance,

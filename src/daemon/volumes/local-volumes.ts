@@ -5,6 +5,7 @@
  * A new daemon touches no mount before its replica is current. Until then, the guardian keeps the old deadlines.
  */
 
+import { uniqueNameOf } from '../../cluster/identity.ts';
 import { resolveParameters } from '../../cluster/parameters.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
 import { lookup, memberOf } from '../../cluster/queries.ts';
@@ -266,7 +267,15 @@ export class LocalVolumes extends Part<
     const { clusterId, node } = this.node.config;
     const nodeNumber = memberOf(this.node.replica.state, node)?.member.number ?? 0;
     const disk = resolveParameters(definition.disk, node);
-    return { clusterId, definition: { ...definition, disk }, lockspaceId, node, nodeNumber, epoch };
+    const cluster = { clusterId, uniqueName: uniqueNameOf(this.node.replica.state) };
+    return {
+      ...cluster,
+      definition: { ...definition, disk },
+      lockspaceId,
+      node,
+      nodeNumber,
+      epoch,
+    };
   }
 
   private candidacy(volume: string): Candidacy {

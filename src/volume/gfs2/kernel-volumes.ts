@@ -83,7 +83,7 @@ export class KernelVolumes implements VolumePort {
     const address = hostOn({ addresses: this.#options.addresses() }, interconnect);
     if (isIP(address) !== 0 && !(await hasAddress(address)))
       throw new HoldfastError('ADDRESS_NOT_LOCAL', { interconnect, address });
-    demand(await this.#disk(mount).preflight(mount.clusterId, signal));
+    demand(await this.#disk(mount).preflight(mount.uniqueName ?? mount.clusterId, signal));
     const wanted = { table: gfs2.table, journals: this.#options.membersOf(volume).length + 1 };
     const read = async () => await checkFormat(await deviceOfDisk(disk), wanted);
     await abortable(this.#flights.ask(gfs2.table, read), signal);
@@ -287,11 +287,11 @@ export class KernelVolumes implements VolumePort {
 }
 
 export function viewOf(
-  { clusterId, nodeNumber, epoch }: Mount,
+  { clusterId, uniqueName = clusterId, nodeNumber, epoch }: Mount,
   { members, newestEpoch }: Pick<Generation, 'members' | 'newestEpoch'>,
 ): SharedView {
   return {
-    clusterId,
+    clusterId: uniqueName,
     self: { node: nodeNumber, epoch },
     members: members.map((member) => ({ node: member.number, epoch: member.epoch })),
     lastEpoch: newestEpoch,

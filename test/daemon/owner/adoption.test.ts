@@ -4,7 +4,7 @@ import type { Command } from '../../../src/cluster/command.ts';
 import { type ClusterState, emptyState } from '../../../src/cluster/state.ts';
 import { handoverSchema } from '../../../src/daemon/owner/handover.ts';
 import { LONGEST_LAPSE_MS } from '../../../src/daemon/owner/lapse-rule.ts';
-import { applyAll, assign, serving, takingOver } from '../../cluster/a-cluster.ts';
+import { applyAll, assign, founded, serving, takingOver } from '../../cluster/a-cluster.ts';
 import { ofKind, TIMEOUTS } from '../a-node.ts';
 import { END, extend, Owner, servingOwner, WEB } from './an-owner.ts';
 
@@ -18,8 +18,12 @@ const MAINTENANCE = {
 } as const;
 
 /** The earlier daemon restarts, and then applies `commands`. The new daemon begins with an empty replica. */
-function aRestart({ commands = [] as Command[], takesMs = 2_000, canFreeze = false } = {}) {
-  const earlier = servingOwner();
+function aRestart({
+  commands = [] as Command[],
+  takesMs = 2_000,
+  canFreeze = false,
+  earlier = servingOwner(),
+} = {}) {
   earlier.step({ kind: 'restart', withinMs: 10_000 });
   const downByMs = extend(earlier);
   for (const command of commands) earlier.commit(command);
@@ -70,6 +74,17 @@ describe('a new daemon without a log and without a majority', () => {
   it('tells the agents what the earlier daemon told them', () => {
     const [first] = ofKind(aRestart().owner.effects, 'adopt');
     expect(first?.context).toMatchObject({ ...WEB, node: 'n1', nodeNumber: 1, reason: 'boot' });
+  });
+
+  it('knows the identity of the cluster, from which the reservation key follows', () => {
+    const earlier = new Owner({ ...founded, identity: 'x' });
+    earlier.step({ kind: 'caught-up' });
+    earlier.commit(assign('web', 0, 'n1'));
+    earlier.acknowledge();
+    earlier.finish();
+    earlier.commit();
+    const [first] = ofKind(aRestart({ earlier }).owner.effects, 'adopt');
+    expect(first?.context.uniqueName).toBe('lab#x');
   });
 
   it('keeps the inherited deadlines, and falls silent at their end', () => {

@@ -54,9 +54,13 @@ it('an answer about an earlier definition does not count', () => {
   expect(codes()).toEqual([]);
 });
 
-it('a newer key on the disk is checked again when its assignment arrives', () => {
+it.each([
+  ['STATE_ROLLED_BACK', {}],
+  ['FOREIGN_RESERVATION', { issuedKeys: [] }],
+])('%s for a newer key is checked again when its assignment arrives', (code, record) => {
   const { node, preflight, codes } = aStandby();
-  preflight.step(checked('STATE_ROLLED_BACK'), 1);
+  node.replica.state = { ...stateOf(), ...record };
+  preflight.step(checked(code), 1);
   node.replica.state = { ...stateOf(), lastEpoch: 6 };
   expect(preflight.step(applied({ before: stateOf(), after: node.replica.state }), 30)).toEqual(
     CHECK,

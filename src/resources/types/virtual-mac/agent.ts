@@ -35,7 +35,7 @@ import type { floatingIpSchema } from '../floating-ip/manifest.ts';
 import type { routeSchema } from '../route/manifest.ts';
 import { virtualMacSchema } from './manifest.ts';
 
-type Place = Pick<ActionContext, 'clusterId' | 'group'>;
+type Place = Pick<ActionContext, 'clusterId' | 'uniqueName' | 'group'>;
 
 /** Name of the macvlan of this virtual-mac resource: the same on every node, unique in the cluster. */
 export function virtualMacDevice(resource: string, place: Place): string {
@@ -60,9 +60,10 @@ export function devicesOf(
   };
 }
 
-/** `02:…`: locally administered, unicast. */
+/** `02:…`: locally administered, unicast. Another cluster of this name may be on the same network. */
 export function derivedMac(resource: string, place: Place): string {
-  const bytes = Buffer.concat([Buffer.of(0x02), digest(resource, place).subarray(5, 10)]);
+  const unique = { ...place, clusterId: place.uniqueName ?? place.clusterId };
+  const bytes = Buffer.concat([Buffer.of(0x02), digest(resource, unique).subarray(5, 10)]);
   return macText(bytes);
 }
 
