@@ -21,6 +21,7 @@ import { parseWitnessName, witnessIn, witnessName } from '../../raft/witness/vot
 import { Part, type WitnessContact } from '../context.ts';
 import { type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
+import { generationName, isOfAnotherCluster } from '../witness/generation.ts';
 import type { WitnessAnswer, WitnessProblem } from '../witness/store.ts';
 import { Deference } from './deference.ts';
 
@@ -312,7 +313,8 @@ export class WitnessLink extends Part<
     this.created = null;
     const peerId = replica.state.members[config.node]?.member.peerId;
     if (peerId === undefined || !this.mayReplace(expected)) return [];
-    const generation = `${incarnation.toString(36)}-${++this.generations}`;
+    const serial = `${incarnation.toString(36)}-${++this.generations}`;
+    const generation = generationName(replica.state.identity, serial);
     this.created = { generation, isStored: false };
     const next = firstRecord(generation, { peerId, term: raft.term });
     return this.send({ kind: 'swap', expected, next }, now);
@@ -329,7 +331,8 @@ export class WitnessLink extends Part<
     return creator === 'removed' || (creator === 'member' && record.creator.term <= raft.term);
   }
 
-  private creatorOf({ creator }: WitnessRecord): 'member' | 'removed' | 'unknown' {
+  private creatorOf({ creator, generation }: WitnessRecord): 'member' | 'removed' | 'unknown' {
+    if (isOfAnotherCluster(this.node.replica.state.identity, generation)) return 'unknown';
     const isCreator = ({ peerId }: { readonly peerId: string }) => peerId === creator.peerId;
     if (this.node.members.all.some(isCreator)) return 'member';
     return this.node.replica.state.removed.some(isCreator) ? 'removed' : 'unknown';
