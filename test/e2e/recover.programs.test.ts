@@ -6,7 +6,9 @@
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { uniqueNameOf } from '../../src/cluster/identity.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
+import { survey } from '../../src/daemon/log/recovery.ts';
 import { parseEmulated } from '../../src/fencing/devices/emulated/address.ts';
 import { EmulatedDevice } from '../../src/fencing/devices/emulated/client.ts';
 import { clusterTag, packKey } from '../../src/fencing/protocol/key.ts';
@@ -110,7 +112,9 @@ test('a second recovery passes a key that the lost nodes wrote many epochs later
   const disk = new EmulatedDevice({ ...place, initiator: 'lost', timeoutMs: LIMIT_MS });
   const [path = ''] = await disk.paths();
   const { clusterId } = JSON.parse((await recover('--show', '--json')).stdout);
-  const key = packKey({ tag: clusterTag(clusterId), node: 1, epoch: LOST_EPOCH });
+  const directory = join(cluster.config.dataOf('node3'), 'log');
+  const { state } = await survey({ directory, clusterId, node: 'node3' });
+  const key = packKey({ tag: clusterTag(uniqueNameOf(state)), node: 1, epoch: LOST_EPOCH });
   const command = { path, kind: 'register', current: 0n, key, aptpl: true } as const;
   const register = async () => (await disk.execute(command, AbortSignal.timeout(LIMIT_MS))).kind;
   // A disk may first report a reset.

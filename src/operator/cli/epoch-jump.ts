@@ -8,6 +8,7 @@
  * - a random part. Without it, two recoveries from one state would use the same reservation keys.
  */
 import { randomInt } from 'node:crypto';
+import { uniqueNameOf } from '../../cluster/identity.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import { allVolumes } from '../../cluster/volume-queries.ts';
 import type { NodeConfig } from '../../config/types.ts';
@@ -39,7 +40,7 @@ export async function planEpochJump(
   const disks = await diskFacts({ clusterId, node, groups, volumes: [] }, null);
   const newest = disks
     .flatMap(({ paths }) => paths.flatMap(({ keys }) => keys))
-    .filter((key) => isOurs(key, clusterTag(clusterId)))
+    .filter((key) => isOurs(key, clusterTag(uniqueNameOf(state))))
     .reduce((epoch, key) => Math.max(epoch, unpackKey(key).epoch), state.lastEpoch);
   const unread = disks.filter(({ paths }) => paths.every(({ error }) => error !== null));
   return {

@@ -10,7 +10,10 @@ import type {
   ResourceDefinition,
   VolumeDefinition,
 } from '../../../cluster/definition.ts';
+import { uniqueNameOf } from '../../../cluster/identity.ts';
+import { keysIssuedFor } from '../../../cluster/issued-keys.ts';
 import { resolveGroup } from '../../../cluster/parameters.ts';
+import type { ClusterState, KeyRange } from '../../../cluster/state.ts';
 import type { NodeConfig } from '../../../config/types.ts';
 import { type OpenDevice, openFenceDevice } from '../../../fencing/devices/choose.ts';
 import { type ReservationType, registrantsWrite } from '../../../fencing/fence-device.ts';
@@ -19,6 +22,7 @@ import {
   formatKey,
   isOurs,
   standing,
+  unissuedAmong,
   unpackKey,
 } from '../../../fencing/protocol/key.ts';
 import { HoldfastError, messageOf } from '../../../lib/error.ts';
@@ -37,7 +41,15 @@ import { type Finding, type Findings, findingsOf, mebibytes } from './finding.ts
 
 const LIMIT_MS = 5_000;
 
-export type Defined = Pick<NodeConfig, 'clusterId' | 'node' | 'groups' | 'volumes'>;
+export type Defined = Pick<NodeConfig, 'clusterId' | 'node' | 'groups' | 'volumes'> & {
+  /** Missing: no daemon answers. */
+  readonly state?: ClusterState;
+};
+
+/** Null: it is unknown, because only the log has the cluster's identity. */
+export function tagOf({ state }: Defined): number | null {
+  return state === undefined ? null : clusterTag(uniqueNameOf(state));
+}
 
 export async function examineDisks(defined: Defined | null, status: ClusterStatus | null) {
   if (defined === null || (status === null && defined.groups.length === 0)) {
@@ -46,7 +58,7 @@ export async function examineDisks(defined: Defined | null, status: ClusterStatu
   if (defined.groups.some(hasHiddenValues)) {
     return [unknown('the daemon names the disks only to admins', 'run this as root')];
   }
-  const reservations = checkReservations(defined.clusterId, await diskFacts(defined, status));
+  const reservations = checkReservations(tagOf(defined), await diskFacts(defined, status));
   return [
     ...reservations,
     ...(await examineBoot(defined)),
@@ -89,7 +101,8 @@ export async function diskFacts(config: Defined, status: ClusterStatus | null) {
     resourcesOf(config, 'disk').map(async ({ group, resource }): Promise<DiskFacts> => {
       const owner = ownerOf(status, group);
       const accepted = { volatile: resource.parameters['volatile-reservations'] === true };
-      const common = { group, disk: resource.name, accepted, owner };
+      const issued = config.state?.issuedKeys && keysIssuedFor(config.state.issuedKeys, resource);
+      const common = { group, disk: resource.name, accepted, owner, ...(issued && { issued }) };
       let device: OpenDevice | null = null;
       try {
         device = await openDisk(resource, config.node);
@@ -227,18 +240,20 @@ export type DiskFacts = {
   /** Reservations outlive a power loss of the target; null: it offers that, and nothing is registered yet. */
   readonly persistent: boolean | null;
   readonly accepted: { readonly volatile: boolean };
+  /** The keys that the log has issued for the disk. Missing: their tag decides. */
+  readonly issued?: readonly KeyRange[];
   /** The committed owner. It is null if the group is not served or no daemon answers. */
   readonly owner: { readonly number: number; readonly epoch: number } | null;
 };
 
 const { good, unknown, warning, failure } = findingsOf('reservations');
 
-export function checkReservations(clusterId: string, disks: readonly DiskFacts[]): Findings {
+export function checkReservations(tag: number | null, disks: readonly DiskFacts[]): Findings {
   if (disks.length === 0) return [good('no group has a disk')];
-  return disks.flatMap((disk) => checkDisk(clusterTag(clusterId), disk));
+  return disks.flatMap((disk) => checkDisk(tag, disk));
 }
 
-export function checkDisk(tag: number, facts: DiskFacts, checkKeys = checkHolder): Findings {
+export function checkDisk(tag: number | null, facts: DiskFacts, checkKeys = checkHolder): Findings {
   const { group, disk, error, paths, persistent, accepted } = facts;
   const name = `${group}/${disk}`;
   if (error !== null) {
@@ -255,7 +270,12 @@ export function checkDisk(tag: number, facts: DiskFacts, checkKeys = checkHolder
     found.push(failure(text, PROBLEMS.VOLATILE_RESERVATIONS.remedy));
     if (answered.every(({ holder }) => holder === null)) return found;
   }
-  return answered.length === 0 ? found : [...found, checkKeys(tag, facts, answered)];
+  if (answered.length === 0) return found;
+  const [key] = answered.flatMap(({ holder, keys }) => (holder ? [holder] : keys));
+  const finding = checkKeys(tag ?? unpackKey(key ?? 0n).tag, facts, answered);
+  if (tag !== null || key === undefined || finding.level !== 'good') return [...found, finding];
+  const text = `${name} has the key ${formatKey(key)}; only the daemon knows whether it is of this cluster`;
+  return [...found, unknown(text, 'start the daemon')];
 }
 
 function checkHolder(tag: number, facts: DiskFacts, paths: readonly PathFacts[]): Finding {
@@ -273,7 +293,7 @@ function checkHolder(tag: number, facts: DiskFacts, paths: readonly PathFacts[])
     if (owner === null) return warning(text, `a node reserves it when it starts ${group}`);
     return failure(`${text}, although it has an owner`, `\`holdfast move ${group}\` reserves it`);
   }
-  if (!isOurs(holder, tag)) {
+  if (!isOurs(holder, tag) || (facts.issued && unissuedAmong([holder], facts.issued))) {
     const advice = 'find the holder; if it is gone for good, run `holdfast disk release`';
     return failure(`${name} is reserved with a foreign key, ${formatKey(holder)}`, advice);
   }

@@ -101,6 +101,7 @@ function definedIn({ clusterId, answeredBy: node, data }: Answer<ClusterSnapshot
   return {
     clusterId,
     node,
+    state: data.state,
     volumes,
     groups: all.filter((definition) => allowsNode(policyOf(definition), node)),
   };

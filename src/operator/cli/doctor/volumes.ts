@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import { release } from 'node:os';
 import type { Member, VolumeDefinition } from '../../../cluster/definition.ts';
 import { resolveParameters } from '../../../cluster/parameters.ts';
-import { clusterTag, formatKey, isOurs, unpackKey } from '../../../fencing/protocol/key.ts';
+import { formatKey, isOurs, unpackKey } from '../../../fencing/protocol/key.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import { PROBLEMS } from '../../../lib/problems.ts';
 import { findByIdentity } from '../../../linux/disk/block-device.ts';
@@ -24,6 +24,7 @@ import {
   diskFacts,
   examineBoot,
   type PathFacts,
+  tagOf,
 } from './disks.ts';
 import { type Finding, type Findings, findingsOf } from './finding.ts';
 
@@ -152,7 +153,7 @@ async function examineDisk(
     ?.find((candidate) => candidate.volume === name)
     ?.nodes.filter(({ state }) => state === 'mounted');
   const reservations = (await diskFacts(alone, null)).flatMap((facts) =>
-    checkDisk(clusterTag(defined.clusterId), facts, (tag, _, paths) =>
+    checkDisk(tagOf(defined), facts, (tag, _, paths) =>
       checkRegistrants({ name, tag, mounted: mounted ?? [] }, paths),
     ),
   );

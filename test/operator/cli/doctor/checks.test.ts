@@ -206,7 +206,7 @@ describe('reservations', () => {
     owner: { number: 2, epoch: 6 },
   };
   const check = (change: Partial<DiskFacts>): Findings =>
-    checkReservations('lab', [{ ...sound, ...change }]);
+    checkReservations(clusterTag('lab'), [{ ...sound, ...change }]);
   const held = (holder: bigint | null, keys = [key(2, 6)]): Partial<DiskFacts> => ({
     paths: sound.paths.map((facts) => ({ ...facts, holder, keys })),
   });
@@ -224,6 +224,7 @@ describe('reservations', () => {
     ['nobody, unowned', { ...held(null), owner: null }, /^warning: .* is not reserved, so any/],
     ['a stranger', held(0xa1n), /^failure: .* reserved with a foreign key, 0x00000000000000a1/],
     ['another cluster', held(key(2, 6, 'other')), /^failure: .* reserved with a foreign key/],
+    ['a namesake', { issued: [{ from: 1, to: 5 }] }, /^failure: .* reserved with a foreign key/],
     ['an older epoch', held(key(1, 5)), /^failure: .* member 1 in epoch 5, but member 2/],
     ['missing on a path', held(key(2, 6), []), /^warning: .* not registered on \/dev\/sda/],
     [
@@ -255,8 +256,13 @@ describe('reservations', () => {
     ],
   ])('%s', (_name, change, expected) => found(check(change), expected));
 
+  it('are not called foreign while no daemon tells the identity', () => {
+    const facts = { ...sound, ...held(key(2, 6, 'lab#x'), [key(2, 6, 'lab#x')]), owner: null };
+    expect(checkReservations(null, [facts])).toMatchObject([{ level: 'unknown' }]);
+  });
+
   it('of no disk are good', () => {
-    expect(checkReservations('lab', [])).toMatchObject([{ level: 'good' }]);
+    expect(checkReservations(clusterTag('lab'), [])).toMatchObject([{ level: 'good' }]);
   });
 });
 
