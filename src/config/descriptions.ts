@@ -1,6 +1,6 @@
 /** The meaning of each key outside of a resource's parameters, for editors. `parent.key` wins over `key`. */
 export const DESCRIPTIONS: Readonly<Record<string, string>> = {
-  cluster: 'Name of the cluster; its hash is part of every reservation key.',
+  cluster: 'Name of the cluster. It never changes.',
   node: 'The name of this node, unless --node is given.',
   'data-directory':
     'The directory with the Raft log and the private key of this node. Never share or copy it.',
