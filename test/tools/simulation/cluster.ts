@@ -32,6 +32,7 @@ import { Machine } from './machine.ts';
 import { SimulatedMirror } from './mirror/mirror.ts';
 import type { GroupMount } from './mount.ts';
 import { SimulatedNetwork } from './network.ts';
+import { olderFounding } from './older-founding.ts';
 import { lengthenGrants, type Sabotage } from './sabotage.ts';
 import { San } from './san.ts';
 import { Score } from './score.ts';
@@ -146,6 +147,8 @@ export class Cluster {
 
   start(): void {
     for (const { name } of this.founders) this.#admitted.add(name);
+    for (const machine of this.options.foundedByOlder ? this.founders : [])
+      machine.log = machine.log.copy(olderFounding(this.configOf(machine.name)));
     for (const machine of this.machines) machine.powerOn();
     for (const client of this.clients) client.start();
     for (const mirror of this.mirrors) void mirror.create();

@@ -212,6 +212,12 @@ export const inheritedKey = (): readonly Strike[] => [
   strike(7_000, 'power-loss', 3_000, { aim: 'owner' }),
 ];
 
+/** After a failover, the disk goes to another cluster of this name for a while. */
+export const namesake = (): readonly Strike[] => [
+  strike(FIRST_MS, 'daemon-killed', 1_500, { aim: 'owner' }),
+  strike(5_000, 'namesake', 6_000, {}),
+];
+
 /** An owner waits for its link and loses its lease meanwhile. Then the link comes back. */
 export const lateLinks = (): readonly Strike[] =>
   rounds(3, (atMs) => [

@@ -69,6 +69,7 @@ export class Lun {
   /** The newest epoch whose takeover has returned. */
   takenBy: Epoch = 0;
   strangerThere = false;
+  #strangersKey = STRANGERS_KEY;
 
   constructor(options: LunOptions) {
     this.options = options;
@@ -137,13 +138,27 @@ export class Lun {
   }
 
   /** Another cluster, or an operator by hand, has put its key there, and reserves if it can. */
-  strangerComes(): void {
+  strangerComes(key = STRANGERS_KEY): void {
     const { target } = this;
     target.testUnitReady(STRANGER);
-    const key = STRANGERS_KEY;
+    this.#strangersKey = key;
     target.reserveOut(STRANGER, { action: 'register', key: 0n, serviceKey: key, aptpl: true });
     target.reserveOut(STRANGER, { action: 'reserve', key, type: 1 });
     this.strangerThere = this.strangersKeyIsThere;
+  }
+
+  /** The same, and it preempts every other key. */
+  strangerTakes(key: bigint): void {
+    const victims = new Set(this.target.inspect().registrations.values());
+    this.strangerComes(key);
+    for (const victim of victims)
+      execute(this.target, STRANGER, {
+        kind: 'preempt',
+        path: 'a',
+        key,
+        victim,
+        type: 1,
+      });
   }
 
   /** Registers a key of the first epoch for a machine that is gone. The holder cannot preempt it. */
@@ -161,12 +176,12 @@ export class Lun {
     this.strangerThere = false;
     const { target } = this;
     for (let told = 0; told < 8 && target.testUnitReady(STRANGER) !== 'good'; told += 1);
-    const key = STRANGERS_KEY;
+    const key = this.#strangersKey;
     target.reserveOut(STRANGER, { action: 'register', key, serviceKey: 0n, aptpl: true });
   }
 
   get strangersKeyIsThere(): boolean {
-    return this.target.inspect().registrations.get(STRANGER) === STRANGERS_KEY;
+    return this.target.inspect().registrations.get(STRANGER) === this.#strangersKey;
   }
 
   /** Every block from 1 on, as the next mount finds it; stops where nothing was ever written. */

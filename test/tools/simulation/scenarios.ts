@@ -27,6 +27,7 @@ import {
   lateLinks,
   lonePauses,
   missingVlans,
+  namesake,
   oneMark,
   ownerMeets,
   pausedExtensions,
@@ -56,7 +57,7 @@ import { VOLUME_STRIKES } from './volume/directed.ts';
 /** `strikes`: instead of those that are drawn. */
 type Scenario = Omit<ScriptOptions, 'seed'> & {
   readonly strikes?: (seed: number) => readonly Strike[];
-} & Pick<Setting, 'tcp'> &
+} & Pick<Setting, 'tcp' | 'foundedByOlder'> &
   Partial<Pick<Script, 'maintained' | 'unnoticed' | 'moves' | 'asks' | 'quorum'>>;
 
 const small = { nodes: 3, groups: 2, safetyMs: 15_000 } as const;
@@ -375,6 +376,17 @@ const SCENARIOS = {
   'hopeless starts': { ...directed, safetyMs: 48_000, strikes: hopelessStarts },
   'surviving key': { ...directed, strikes: survivingKey },
   'inherited key': { ...directed, strikes: inheritedKey },
+  namesake: { ...directed, strikes: namesake },
+  'older namesake': { ...directed, foundedByOlder: true, strikes: namesake },
+  /** No failover may be refused for a key that the cluster itself has issued. */
+  'older cluster': { foundedByOlder: true },
+  'older cluster in a storm': {
+    family: 'living',
+    nodes: 3,
+    groups: 4,
+    safetyMs: 15_000,
+    foundedByOlder: true,
+  },
   'late links': { ...directed, strikes: lateLinks },
   'failed fences': { ...directed, powerFence: true, strikes: failedFences },
   'interrupted fences': { ...directed, nodes: 5, powerFence: true, strikes: interruptedFences },
@@ -482,6 +494,7 @@ export function scenarioScript(name: ScenarioName, seed: number): Script {
     moves,
     asks,
     tcp,
+    foundedByOlder,
     ...drawn
   }: Scenario = SCENARIOS[name];
   const whole = scriptOf({ ...(strikes && { pulse: false }), ...drawn, seed });
@@ -491,7 +504,7 @@ export function scenarioScript(name: ScenarioName, seed: number): Script {
     maintained,
     unnoticed,
     ...(asks && { asks }),
-    ...(tcp && { setting: { ...whole.setting, tcp } }),
+    setting: { ...whole.setting, ...(tcp && { tcp }), ...(foundedByOlder && { foundedByOlder }) },
     ...(moves && { moves, harmless: false }),
   };
   return strikes === undefined ? script : { ...script, strikes: strikes(seed) };

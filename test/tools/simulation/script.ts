@@ -53,6 +53,8 @@ export type Setting = {
   /** The last so many nodes are no founders: they are there to join; missing: none. */
   readonly spares?: number;
   readonly witness?: boolean;
+  /** The cluster has no identity, but a record of its keys (`older-founding.ts`). */
+  readonly foundedByOlder?: true;
   /** Missing: there are two. */
   readonly oneInterconnect?: true;
   /** No probe of an address reaches another node. Missing: they share the clients' network. */

@@ -14,6 +14,9 @@ describe('a cluster under random faults', () => {
   it.each([
     ['living', 1],
     ['members', 1],
+    ['namesake', 1],
+    ['older namesake', 1],
+    ['older cluster', 1],
     ['stubborn starts', 1],
     ['stubborn starts', 2],
   ] as const)('keeps every promise in the scenario "%s", seed %i', async (name, seed) => {

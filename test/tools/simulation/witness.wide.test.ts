@@ -170,6 +170,9 @@ describe('two servers and a witness', () => {
     const own = cluster.witness.text;
     cluster.witness.text = own.replace(first.peerId, 'stranger');
     expect(await use(WITNESS_ADDRESS)).toBe('WITNESS_FOREIGN');
+    // A copy of the cluster has the same node keys, but another identity.
+    cluster.witness.text = own.replace('"generation":"', '"generation":"copy');
+    expect(await use(WITNESS_ADDRESS)).toBe('WITNESS_FOREIGN');
     cluster.witness.text = own;
     cluster.witness.hiddenFrom = 'node2';
     expect(await use(WITNESS_ADDRESS, 5_100)).toBe('WITNESS_UNREACHABLE');

@@ -1,4 +1,5 @@
 /** The storage network and the shared disks on it. */
+import { clusterTag, packKey } from '../../../../src/fencing/protocol/key.ts';
 import type { Fault } from '../faults.ts';
 
 export const storageFaults: readonly Fault[] = [
@@ -116,8 +117,20 @@ export const storageFaults: readonly Fault[] = [
   },
 ];
 
-/** Only directed scripts use these, because they never heal. */
+/** Only directed scripts use these, because they never heal, or leave a disk without a reservation. */
 export const quirkFaults: readonly Fault[] = [
+  {
+    // An older cluster of the same name gets the disk. Both have had an epoch 1, but on different members.
+    name: 'namesake',
+    rate: 1,
+    longestMs: 6_000,
+    begin: ({ cluster, group, machine }) => {
+      const lun = cluster.lun(group);
+      const tag = clusterTag(cluster.configOf(machine.name).clusterId);
+      lun.strangerTakes(packKey({ tag, node: cluster.machines.length + 1, epoch: 1 }));
+      return () => lun.strangerGoes();
+    },
+  },
   {
     // From now on the target ignores a holder's preempt, and the REGISTER of a former member arrives.
     name: 'preempt-ignored',

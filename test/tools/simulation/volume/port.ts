@@ -43,7 +43,7 @@ export class SimulatedVolumes implements VolumePort {
 
   async check(mount: Mount, signal: AbortSignal) {
     if (this.#found(mount) !== undefined) throw new HoldfastError('VOLUME_LEFT_OVER');
-    demand(await this.#disk(mount).preflight(mount.clusterId, signal));
+    demand(await this.#disk(mount).preflight(mount.uniqueName ?? mount.clusterId, signal));
     return { initiators: [] };
   }
 
