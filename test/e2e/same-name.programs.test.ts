@@ -7,36 +7,36 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { stringify } from 'yaml';
-import { IDENTITY_LEVEL } from '../../src/cluster/level.ts';
-import { emptyState } from '../../src/cluster/state.ts';
-import { loadConfig } from '../../src/config/load.ts';
-import { createLog } from '../../src/daemon/log/recovery.ts';
-import { applyAll } from '../cluster/a-cluster.ts';
-import type { EmbeddedCluster } from '../tools/demo/embedded-cluster.ts';
+import { EPOCH_MARGIN } from '../../src/operator/cli/epoch-jump.ts';
+import { type EmbeddedCluster, HOLDFAST } from '../tools/demo/embedded-cluster.ts';
 import { GROUP } from '../tools/demo/embedded-config.ts';
-import { holdfast, LIMIT_MS, on, workspace } from './support/workspace.ts';
+import { layPrevious } from './support/releases.ts';
+import { endOf, holdfast, LIMIT_MS, on, workspace } from './support/workspace.ts';
 
 vi.setConfig({ testTimeout: LIMIT_MS });
 
 const [PRODUCTION, STAGING] = ['node4', 'node5'];
 
-type Founder = 'this release' | 'an older release';
+/** Release 0.3.0, the last one that gave a cluster no identity. */
+const WITHOUT_IDENTITY = '924a8414';
 
-async function found(place: EmbeddedCluster, node: string, founder: Founder): Promise<void> {
+async function start(place: EmbeddedCluster, node: string, program = HOLDFAST): Promise<void> {
+  place.startDaemon(node, program);
+  await place.seen(node, 'it leads', ({ members, leader }) => !!leader && members.length > 0);
+}
+
+async function found(place: EmbeddedCluster, node: string, program: string): Promise<void> {
   const { clusterId } = place.config;
   const argv = ['init', '--cluster', clusterId, ...place.which(node), ...place.addressWords(node)];
-  const { status, stderr } = await holdfast(place, [...argv, '--detection', '1s']);
+  const { status, stderr } = await holdfast(place, [...argv, '--detection', '1s'], { program });
   expect(status, stderr).toBe(0);
-  if (founder === 'an older release') {
-    const state = applyAll(
-      emptyState,
-      { kind: 'create-cluster', clusterId, firstEpoch: 1 },
-      { kind: 'set-level', level: IDENTITY_LEVEL - 1 },
-    );
-    await createLog(await loadConfig(place.fileOf(node), { node }), state);
-  }
-  place.startDaemon(node);
-  await place.seen(node, 'it is founded', ({ members, leader }) => !!leader && members.length > 0);
+  await start(place, node, program);
+}
+
+async function upgrade(place: EmbeddedCluster, node: string): Promise<void> {
+  place.daemon(node).kill('SIGTERM');
+  await endOf(place.daemon(node));
+  await start(place, node);
 }
 
 async function run(place: EmbeddedCluster, node: string, ...argv: readonly string[]) {
@@ -52,36 +52,44 @@ function applyArgv({ directory, config }: EmbeddedCluster, name: string): readon
   return ['apply', '-f', file];
 }
 
-test.each<Founder>(['this release', 'an older release'])(
-  'staging leaves the disk alone if %s has founded both',
-  async (founder) => {
-    const place = await workspace();
-    onTestFinished(() => place.remove());
-    await place.startSan();
-    await Promise.all([found(place, PRODUCTION, founder), found(place, STAGING, founder)]);
-    await run(place, PRODUCTION, ...applyArgv(place, GROUP));
-    await run(place, STAGING, ...applyArgv(place, 'trial'));
-    await run(place, STAGING, 'restart', 'trial');
+test.each([
+  ['this release', false],
+  ['release 0.3.0', true],
+])('staging leaves the disk alone if %s has founded both', async (_, isOlder) => {
+  const place = await workspace();
+  onTestFinished(() => place.remove());
+  const program = isOlder
+    ? layPrevious(join(place.directory, 'older'), WITHOUT_IDENTITY)
+    : HOLDFAST;
+  await place.startSan();
+  await Promise.all([PRODUCTION, STAGING].map((node) => found(place, node, program)));
+  await run(place, PRODUCTION, ...applyArgv(place, GROUP));
+  await run(place, STAGING, ...applyArgv(place, 'trial'));
+  await run(place, STAGING, 'restart', 'trial');
+  if (isOlder) await upgrade(place, STAGING);
 
-    await on(place, STAGING, ...applyArgv(place, GROUP), '--timeout', '1s');
-    const isRefused = async () => (await place.group(STAGING))?.why;
-    await expect.poll(isRefused, { timeout: LIMIT_MS / 4 }).toContain('FOREIGN_RESERVATION');
-    expect(await place.group(STAGING)).toMatchObject({ owner: null, epoch: 0 });
+  await on(place, STAGING, ...applyArgv(place, GROUP), '--timeout', '1s');
+  const isRefused = async () => (await place.group(STAGING))?.why;
+  await expect.poll(isRefused, { timeout: LIMIT_MS / 4 }).toContain('FOREIGN_RESERVATION');
+  expect(await place.group(STAGING)).toMatchObject({ owner: null, epoch: 0 });
 
-    expect(await place.group(PRODUCTION)).toMatchObject({ phase: 'serving', epoch: 1 });
+  expect(await place.group(PRODUCTION)).toMatchObject({ phase: 'serving', epoch: 1 });
 
-    // Production gets its disk back from a key that its backup does not know.
-    const backup = join(place.directory, 'backup');
-    await run(place, PRODUCTION, 'cluster', 'backup', backup, '--config', place.fileOf(PRODUCTION));
-    await run(place, PRODUCTION, 'restart', GROUP);
-    place.powerOff(PRODUCTION);
-    for (const lost of [place.fileOf(PRODUCTION), place.config.dataOf(PRODUCTION)])
-      rmSync(lost, { recursive: true, maxRetries: 5 });
-    const restore = ['cluster', 'restore', backup, '--force', ...place.which(PRODUCTION)];
-    await run(place, PRODUCTION, ...restore);
-    place.startDaemon(PRODUCTION);
-    await place.seen(PRODUCTION, 'it leads', ({ leader }) => leader !== null);
-    await run(place, PRODUCTION, 'online', '--cluster');
-    expect((await place.served({ after: 2 })).node).toBe(PRODUCTION);
-  },
-);
+  if (isOlder) {
+    await upgrade(place, PRODUCTION);
+    await place.served({ after: 1 });
+  }
+
+  // Production gets its disk back from a key that its backup does not know.
+  const backup = join(place.directory, 'backup');
+  await run(place, PRODUCTION, 'cluster', 'backup', backup, '--config', place.fileOf(PRODUCTION));
+  await run(place, PRODUCTION, 'restart', GROUP);
+  place.powerOff(PRODUCTION);
+  for (const lost of [place.fileOf(PRODUCTION), place.config.dataOf(PRODUCTION)])
+    rmSync(lost, { recursive: true, maxRetries: 5 });
+  const restore = ['cluster', 'restore', backup, '--force', ...place.which(PRODUCTION)];
+  await run(place, PRODUCTION, ...restore);
+  await start(place, PRODUCTION);
+  await run(place, PRODUCTION, 'online', '--cluster');
+  expect((await place.served({ after: EPOCH_MARGIN })).node).toBe(PRODUCTION);
+});
