@@ -462,12 +462,12 @@ export const PROBLEMS = {
   FOREIGN_RESERVATION: {
     cause: 'the disk has a reservation key that does not belong to this cluster',
     remedy:
-      "if another cluster uses the disk, correct the group's `identity`; only if nobody does, run `holdfast disk release`",
+      "if another cluster uses the disk, correct the disk's `identity`; if it is unused, run `holdfast disk release`",
   },
   STATE_ROLLED_BACK: {
     cause: 'the disk has a newer epoch than the cluster has ever committed',
     remedy:
-      'if a recovered or restored cluster has replaced this one, join it with `--replace`; if the log is an old copy, run `holdfast cluster recover`',
+      'if a restored or recovered cluster runs, join it; if this log is an old copy, run `holdfast cluster recover`',
   },
   TAKEOVER_SUPERSEDED: {
     cause: 'the disk has the key of a newer owner, so this node must not take it',
