@@ -13,6 +13,7 @@ import {
 import { withBareTimeoutsNoted } from './bare-timeouts.ts';
 import { withFirstDataEntries } from './data-past.ts';
 import { acceptLateWrites } from './disk-past.ts';
+import { distinctionAt } from './identity.ts';
 import { BASE_LEVEL, FEATURE_LEVEL, UNIT_LEVEL } from './level.ts';
 import { groupOf, inMaintenance, memberOf, modeOf } from './queries.ts';
 import type { GroupState } from './state.ts';
@@ -75,7 +76,8 @@ export const setUpTo: GroupRule<'set-up-to'> = (state, group, { group: name, res
 };
 
 /** The level only rises. */
-export const setLevel: Rule<'set-level'> = (state, { level }) => {
+export const setLevel: Rule<'set-level'> = (state, command) => {
+  const { level } = command;
   // Only a faulty proposer gets here: a newer release writes this entry in a format that this one cannot read.
   if (level > FEATURE_LEVEL) {
     return refuse('FEATURE_LEVEL_LOW', `level ${level}; this release knows ${FEATURE_LEVEL}`);
@@ -85,7 +87,8 @@ export const setLevel: Rule<'set-level'> = (state, { level }) => {
   const recorded = beginsRecords ? mapValues(state.groups, withFirstDataEntries) : state.groups;
   const beginsUnits = state.level < UNIT_LEVEL && level >= UNIT_LEVEL;
   const groups = beginsUnits ? mapValues(recorded, withBareTimeoutsNoted) : recorded;
-  return accept({ ...state, level, groups }, { event: 'level', detail: `${level}` });
+  const raised = { ...state, ...distinctionAt(state, command), level, groups };
+  return accept(raised, { event: 'level', detail: `${level}` });
 };
 
 export const forgetFailures: Rule<'forget-failures'> = (state, command) => {

@@ -55,6 +55,9 @@ export const COLLATION_LEVEL = 4;
 /** From this level on, a container may have `disposable`, and the log knows if its data would stay behind. */
 export const CONTAINER_LEVEL = 4;
 
+/** From this level on, a new cluster has an identity, and an older one records its keys (`identity.ts`). */
+export const IDENTITY_LEVEL = 4;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'record-data': BASE_LEVEL,
   'stamp-data': BASE_LEVEL,
