@@ -1577,6 +1577,19 @@ export const PROBLEMS = {
       'move the data to a file system of the group, correct the setting or link, and run `holdfast cleanup GROUP`',
     lasts: true,
   },
+  SERVICE_REPLACES_DATA: {
+    cause: 'a setting makes the service discard its latest writes at a start, so no node starts it',
+    remedy:
+      'remove the setting, and run `holdfast cleanup GROUP` if the group is down; see docs/service-data.md',
+    lasts: true,
+  },
+  SERVICE_WITHOUT_LOGIN: {
+    cause:
+      'the service admits clients without a login, and only Holdfast makes it listen on the floating address',
+    remedy:
+      "require a login, or name that address in the service's own settings; see docs/service-data.md",
+    lasts: true,
+  },
   RESTART_UNSAFE: {
     cause:
       'the group still runs, but would stay down or lose data after a stop, so it does not move',
