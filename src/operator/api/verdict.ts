@@ -397,6 +397,8 @@ function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode 
       if (code === 'FILESYSTEM_HAS_ERRORS') {
         return alert(`${resource} of ${group} has errors, and needs e2fsck -f`, `problems ${code}`);
       }
+      if (code === 'SERVICE_REPLACES_DATA' || code === 'SERVICE_WITHOUT_LOGIN')
+        return alert(`${subject} ${conditionText({ state, code, detail })}`, why, 'critical');
       if (unmanaged.includes(resource)) {
         return alert(`${subject} in maintenance`, `${online} --resource ${resource}`);
       }

@@ -115,6 +115,8 @@ const CRITICAL: readonly (readonly [string, Change])[] = [
   ['volume shared is not served', { volumes: [{ ...SHARED, served: false }] }],
   ['a fenced node can write to data of ledger', degraded('FENCED_NODE_CAN_WRITE')],
   ['a fenced node can write to shared', { volumes: [{ ...SHARED, nodes: UNFENCED }] }],
+  ['SERVICE_REPLACES_DATA', degraded('SERVICE_REPLACES_DATA')],
+  ['SERVICE_WITHOUT_LOGIN', degraded('SERVICE_WITHOUT_LOGIN')],
   ['only 1 of 3 voters', INQUORATE],
   ['WITNESS_AHEAD', { ...INQUORATE, why: 'WITNESS_AHEAD: it is ahead' }],
 ];
