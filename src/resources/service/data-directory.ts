@@ -6,7 +6,7 @@
  * it finds. Every later start compares the directory with the record and its stamp before it changes anything.
  */
 import { dirname } from 'node:path';
-import type { DataRecord } from '../../cluster/service-data.ts';
+import type { DataRecord, ExpectedData } from '../../cluster/service-data.ts';
 import { isEqual } from '../../lib/equal.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { exposedPart, requireProtected, trustedPath } from '../../linux/host/trusted-path.ts';
@@ -19,6 +19,7 @@ import { MARKER, type Mark, mark, readMark } from './identity.ts';
 import { recordedAccounts, writtenBy } from './installation.ts';
 import { discardForeignDirectories } from './local-directories.ts';
 import { checkSaving, type ResourceNames, recordLoss, refuseAfterLoss } from './loss.ts';
+import { auditOpening, refuseNewOpening, refuseOpenData, withoutLogin } from './opening.ts';
 import {
   checkPlaces,
   entriesOf,
@@ -28,6 +29,7 @@ import {
 } from './places.ts';
 import type { Inspection, Place, Site } from './port.ts';
 import { decideOrRefuse } from './refusal.ts';
+import { refuseReplacing } from './replacing.ts';
 import {
   findingAfterRefusal,
   findingAfterVerdict,
@@ -70,12 +72,14 @@ type Directory = {
 /**
  * Runs before the server is launched, and returns the result of `readSettings`.
  *
+ * @param origin what was expected before the first try of this start, which may have committed a record
  * @param readSettings changes nothing; it runs beside the last checks, because clients wait
  * @throws HoldfastError SERVICE_DATA_MISSING or SERVICE_DATA_DIFFERENT, with the directory unchanged; the other codes
  *   that begin with SERVICE_; PATH_NOT_TRUSTED
  */
 export async function prepareData<T>(
   options: DataOptions,
+  origin: ExpectedData['kind'],
   readSettings: () => Promise<T>,
 ): Promise<T> {
   const { service, site, setup, expected } = options;
@@ -97,7 +101,7 @@ export async function prepareData<T>(
   const settings = readSettings();
   // The errors of the other steps say more, and come first.
   settings.catch(() => {});
-  const inspection = await inspect(options, directory.storage);
+  const inspection = await inspect(options, directory.storage, origin);
   if (directory.found.kind === 'marked')
     await refuseAfterLoss(options, directory.found, options.names);
   // An operator may have copied the data here a moment ago.
@@ -121,8 +125,9 @@ export async function prepareData<T>(
  * record, as after an upgrade of Holdfast. It tells the cluster whether the service would start again.
  *
  * @param saving the answer of `recordLoss`
- * @param checkNode runs if the service would start again; its finding is the result
- * @throws HoldfastError what the next start would throw; SERVICE_DATA_LOCAL also for a place that is only read
+ * @param checkNode runs if the service would start again
+ * @returns the first warning, such as SERVICE_DATA_LOCAL for a place that is only read, or else that of `checkNode`
+ * @throws HoldfastError what the next start would throw; SERVICE_WITHOUT_LOGIN also for a server that is open already
  */
 export async function auditData(
   options: DataOptions,
@@ -137,15 +142,20 @@ export async function auditData(
   const isDue = own.loss === undefined ? await isStampDue(site, setup) : saving.kind === 'safe';
   if (isDue) await renewStamp(options, own);
   await completeRecord(options);
-  await noteFileOwners(options, inspection);
-  const ofNode = await outcomeOf(() => checkNode(inspection));
-  await inspection.audit?.();
-  const onlyRead = inspection.places.filter((place) => !isWritten(place));
-  await checkPlaces([...((await inspection.readPlaces?.()) ?? []), ...onlyRead], storage, setup);
-  requireSyncOption(inspection.syncMounts, refusals);
-  if (verdict.kind === 'unknown' && finding !== null)
-    throw setupFailure(`${finding}; that cannot be checked again: ${verdict.reason}`);
-  return ofNode;
+  const opening = await auditOpening(inspection, options);
+  const warning = await outcomeOf(async () => {
+    await noteFileOwners(options, inspection);
+    const ofNode = await outcomeOf(() => checkNode(inspection));
+    await inspection.audit?.();
+    const onlyRead = inspection.places.filter((place) => !isWritten(place));
+    await checkPlaces([...((await inspection.readPlaces?.()) ?? []), ...onlyRead], storage, setup);
+    requireSyncOption(inspection.syncMounts, refusals);
+    if (verdict.kind === 'unknown' && finding !== null)
+      throw setupFailure(`${finding}; that cannot be checked again: ${verdict.reason}`);
+    return ofNode;
+  });
+  if (opening !== null) throw withoutLogin(opening);
+  return warning;
 }
 
 /**
@@ -206,7 +216,7 @@ async function checkLikeStart(options: DataOptions) {
   const { found, storage } = await examine(options);
   decideOrRefuse(options.site, options.expected, found);
   const own = await ownMark(options, found);
-  return { own, inspection: await inspect(options, storage), storage };
+  return { own, inspection: await inspect(options, storage, 'recorded'), storage };
 }
 
 /** If a user has put a link to a device in its place, this path opens nothing. */
@@ -290,12 +300,21 @@ async function giveCopiesToUser({ service, site }: DataOptions, directory: Direc
 
 const ownerOf = ({ account }: Site) => `${account.name}:${account.group}`;
 
-/** Adds the directory itself to the places, and checks those that are written. `syncMounts` need the option `sync`. */
+/**
+ * Checks the settings, and the places that are written. It adds the directory itself to the places. `syncMounts` need
+ * the option `sync`.
+ */
 async function inspect(
-  { service, site, setup, needsSyncMount }: DataOptions,
+  options: DataOptions,
   storage: SharedStorage,
+  origin: ExpectedData['kind'],
 ): Promise<Inspection & { readonly syncMounts: readonly Mount[] }> {
+  const { service, site, setup, needsSyncMount, names } = options;
   const inspection = await service.inspect(site, setup);
+  await refuseReplacing(inspection, origin, `${site.group} ${names.service}`);
+  await (origin === 'recorded'
+    ? refuseNewOpening(inspection, options)
+    : refuseOpenData(inspection));
   const places: readonly Place[] = [
     { path: site.directory, use: 'essential' },
     ...inspection.places,

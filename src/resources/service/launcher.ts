@@ -1,4 +1,5 @@
 /** The steps around the launch of a server: the checks of its data, and the places of its local clients. */
+import type { ExpectedData } from '../../cluster/service-data.ts';
 import type { Outcome } from '../agent.ts';
 import { failed } from '../outcome.ts';
 import type { OwnLogic } from '../types/application/agent.ts';
@@ -26,6 +27,8 @@ export class Launcher {
   readonly #options: LauncherOptions;
   #local: LocalPlaces | null = null;
   #addsAddresses = true;
+  /** What the first try has expected. No server has served since, so `holdfast data accept` covers all tries. */
+  #origin: ExpectedData['kind'] | undefined;
 
   constructor(options: LauncherOptions) {
     this.#options = options;
@@ -37,7 +40,8 @@ export class Launcher {
     const { service, site, setup } = options;
     const access = service.localAccess;
     this.#local = null;
-    const [more, wanted] = await prepareData(options, () =>
+    this.#origin ??= options.expected.kind;
+    const [more, wanted] = await prepareData(options, this.#origin, () =>
       Promise.all([
         service.launchOptions?.(site, setup, logLimitBytes) ?? [],
         access?.wanted(site, setup),

@@ -106,6 +106,22 @@ export type Loss = {
   readonly rescue: string | null;
 };
 
+/** A setting with which a start would discard acknowledged writes (`replacing.ts`). */
+export type ReplacingSetting = {
+  /** Names the setting and its effect. It quotes no value, which may be a secret. */
+  readonly cause: string;
+  /** The server removes it before it accepts a write, so it cannot be left over from an earlier start. */
+  readonly isRemovedAfterUse?: true;
+};
+
+/** How a server admits clients without a login at an address that only Holdfast has given it (`opening.ts`). */
+export type Opening = {
+  /** Names the setting or the account, and the remedy. */
+  readonly cause: string;
+  /** For `openBySettings`: whether the running server is open in this way too. Default: no. */
+  isInEffect?(): Promise<boolean>;
+};
+
 /**
  * What one reading of a service's settings has shown, and the steps that go on from it. Each start and each audit
  * makes a new one.
@@ -117,6 +133,12 @@ export type Inspection = {
   readPlaces?(): Promise<readonly Place[]>;
   /** More files or directories whose change needs an audit at once (`audit-pace.ts`). */
   watched?(): Promise<readonly string[]>;
+  /** Each start calls it, so it must be quick if there is no such setting. */
+  replacing?(): Promise<ReplacingSetting | null>;
+  /** For settings that the server reads only at its start. Each start may call it. */
+  readonly openBySettings?: () => Promise<Opening | null>;
+  /** For accounts and rules that a running server obeys too. Only the monitor and the start of new data call it. */
+  readonly openByAccounts?: () => Promise<Opening | null>;
   /** The last step of a start, after all checks have passed. It also clears away what a crash has left. */
   prepareLaunch?(launch: Launch): Promise<void>;
   /**

@@ -1,6 +1,7 @@
 /** MariaDB's part in the code that it shares with MySQL. */
 import { compareVersions } from '../../service/installation.ts';
 import type { Dialect } from '../mysql-family/dialect.ts';
+import { accountsWithoutPassword } from './accounts.ts';
 
 export const MARIADB: Dialect = {
   clientName: 'mariadb',
@@ -18,7 +19,13 @@ export const MARIADB: Dialect = {
   ],
   essentials: ['mysql'],
   pluginsQuery: 'select dl from mysql.plugin union select dl from mysql.func',
-  // Otherwise the names of its files depend on the node. This also keeps the binary log in the directory.
-  enforced: { 'log-basename': 'mariadb' },
+  accountsWithoutPassword,
+  listensWithoutGrants: true,
+  enforced: {
+    // Otherwise the names of its files depend on the node. This also keeps the binary log in the directory.
+    'log-basename': 'mariadb',
+    // In the role of a replica, a crash recovery cuts the last commits off the binary log, and rolls them back.
+    'init-rpl-role': 'MASTER',
+  },
   takesAddressList: (version) => compareVersions(version, '10.11') >= 0,
 };

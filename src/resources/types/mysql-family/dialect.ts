@@ -1,4 +1,7 @@
 /** What differs between MariaDB and MySQL in the code that the two types share. */
+import type { Site } from '../../service/port.ts';
+import type { Setup } from '../../service/setup.ts';
+
 export type Dialect = {
   readonly clientName: string;
   /** The options that name a file or directory with data, unless the command line overrides them. */
@@ -7,6 +10,14 @@ export type Dialect = {
   readonly essentials: readonly string[];
   /** A query for the file name of each plugin that SQL has installed. */
   readonly pluginsQuery: string;
+  /** Both give a line `USER@HOST` for each account that is not locked, and that admits a client without any proof. */
+  readonly accountsWithoutPassword: {
+    readonly query: string;
+    /** Changes nothing. Missing: only a running server can read its accounts. */
+    readonly beforeStart?: (site: Site, setup: Setup) => Promise<string>;
+  };
+  /** With `skip-grant-tables`, the server still opens its TCP port. */
+  readonly listensWithoutGrants: boolean;
   /** The options that Holdfast overrides for this server alone, with their values. */
   readonly enforced: Readonly<Record<string, string>>;
   /** Whether this version's `bind-address` takes a list. */

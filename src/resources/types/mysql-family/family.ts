@@ -5,9 +5,11 @@ import { type Setup, unsuitable } from '../../service/setup.ts';
 import { hasClosedPort } from '../../service/shutdown.ts';
 import { client } from './client.ts';
 import type { Dialect } from './dialect.ts';
+import { openings } from './opening.ts';
 import { commandOf, localAccessOf, type Option, optionsOf, overrides } from './options.ts';
 import { places } from './places.ts';
 import { probeFor } from './probe.ts';
+import { replacing } from './replacing.ts';
 
 /** The part of a `Service` that is the same for both servers. */
 export function familyService(dialect: Dialect, progress: 'mariadb' | 'output') {
@@ -46,6 +48,8 @@ export async function inspectionOf(
 ): Promise<Inspection> {
   return {
     places: await places(dialect, site, setup, options),
+    replacing: () => replacing(site, setup, options),
+    ...openings(dialect, site, setup, options),
     usage: (current) => usage(dialect, site, current, options),
     overrides: async () => overrides(site, dialect, options),
   };

@@ -9,6 +9,9 @@ import type { Dialect } from './dialect.ts';
 /** The name is in lower case, with dashes. The value of an option without one is empty. */
 export type Option = { readonly name: string; readonly value: string };
 
+/** These are options themselves, and not the beginning of a longer name. */
+const WHOLE_OPTIONS = ['log-bin', 'relay-log', 'file-key-management'];
+
 export const DURABLE = { 'innodb-flush-log-at-trx-commit': '1', 'sync-binlog': '1' };
 
 /** Asks the server's own parser, which follows includes and knows its option groups. */
@@ -30,6 +33,25 @@ export async function optionsOf(
 export function lastValue(options: readonly Option[], wanted: string): string | undefined {
   return options.findLast(({ name }) => name === wanted)?.value;
 }
+
+/** MariaDB also takes the beginning of an option's name, unless that is an option itself. The last value wins. */
+export function optionValue(options: readonly Option[], wanted: string): string | undefined {
+  return options.findLast(({ name }) => standsFor(name, wanted))?.value;
+}
+
+/** For an option that is off by default. A prefix such as `skip-` can switch it too. */
+export function isOn(options: readonly Option[], wanted: string): boolean {
+  const values = options.flatMap(({ name, value }) => {
+    const isTrue = /^(1|on|true|)$/i.test(value);
+    if (standsFor(name.replace(/^enable-/, ''), wanted)) return isTrue;
+    return standsFor(name.replace(/^(skip|disable)-/, ''), wanted) ? !isTrue : [];
+  });
+  return values.at(-1) ?? false;
+}
+
+const standsFor = (name: string, option: string) =>
+  name === option ||
+  (!WHOLE_OPTIONS.includes(name) && name.includes('-') && option.startsWith(name));
 
 function enforcedOn({ directory, run, port }: Site, dialect: Dialect) {
   const own = { datadir: directory, 'pid-file': `${run}/pid`, port: `${port}` };

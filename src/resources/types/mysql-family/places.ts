@@ -5,10 +5,8 @@ import { essentials, filesIn } from '../../service/places.ts';
 import type { Place, Site } from '../../service/port.ts';
 import type { Setup } from '../../service/setup.ts';
 import type { Dialect } from './dialect.ts';
-import type { Option } from './options.ts';
+import { type Option, optionValue } from './options.ts';
 
-/** These are options themselves, and not the beginning of a longer name. */
-const WHOLE_OPTIONS = ['log-bin', 'relay-log', 'file-key-management'];
 /** Links to settings, certificates and logs do not prevent a start, wherever they lead. */
 const NO_DATA = /\.(cnf|d|pem|crt|key|sock|pid|log|err)$/;
 const SETTINGS = /\.(cnf|d)$/;
@@ -39,13 +37,7 @@ export async function places(
     ),
     includedFrom(`${directory}/my.cnf`, (paths) => includesIn(paths, setup), DEEPEST_INCLUDE),
   ]);
-  // MariaDB also takes the beginning of an option's name, unless that is an option itself. The last value wins.
-  const valueFor = (option: string) =>
-    options.findLast(
-      ({ name }) =>
-        name === option ||
-        (!WHOLE_OPTIONS.includes(name) && name.includes('-') && option.startsWith(name)),
-    )?.value;
+  const valueFor = (option: string) => optionValue(options, option);
   const configured = dialect.pathOptions.flatMap((option) =>
     (valueFor(option)?.match(/[^;]+/g) ?? []).map(
       (path): Place => ({

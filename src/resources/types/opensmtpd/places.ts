@@ -21,7 +21,7 @@ export function placesIn(rules: string): readonly Place[] {
   });
 }
 
-function expandMacros(text: string, definitions: string): string {
+export function expandMacros(text: string, definitions: string): string {
   const found = joinLines(definitions).matchAll(MACRO);
   const macros = new Map(found.map(([, name, , value]) => [name, value] as const));
   return joinLines(text).replace(/\$(\w+)/g, (use, name: string) => macros.get(name) ?? use);

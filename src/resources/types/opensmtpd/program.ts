@@ -7,6 +7,7 @@ import { essentials, requireSettings } from '../../service/places.ts';
 import type { FileOwners, Place, Service, Site } from '../../service/port.ts';
 import type { RestartVerdict } from '../../service/restart-finding.ts';
 import { type Setup, setupFailure, unsuitable } from '../../service/setup.ts';
+import { opening } from './opening.ts';
 import { includesIn, placesIn } from './places.ts';
 import { probe } from './probe.ts';
 import { prepareSpool, SPOOL } from './spool.ts';
@@ -51,6 +52,7 @@ export const service: Service = {
     const rules = await readRules(`${site.directory}/rules.conf`, setup);
     return {
       places: [...essentials(SPOOL, 'queue', 'mail'), ...placesIn(rules)],
+      openBySettings: async () => opening(rules),
       prepareLaunch: () => prepareSpool(site.account, setup),
       checkRestart: () => checkSyntax(site, setup),
       usage: async () => ({ needs: filesNeeded(tlsFilesIn(rules)) }),

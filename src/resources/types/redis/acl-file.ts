@@ -20,11 +20,19 @@ export const copyAclFile = stepOf(COPY);
 /** A full disk must not prevent a start, so a copy that fails is left to the monitor. */
 export const prepareAclFile = stepOf(`${RESTORE}; ${COPY} || true`);
 
+/** What the next server will read at `path`. Redis itself complains of a file that it cannot read. */
+export async function nextAclFile(path: string, setup: Setup): Promise<string> {
+  const print = '[ -s "$0" ] && exec cat "$0"; cat "$1"';
+  return (await setup.ask('sh', '-c', print, path, copyOf(path))).stdout;
+}
+
+const copyOf = (path: string) => `${path}.holdfast-copy`;
+
 function stepOf(script: string) {
   return async ({ directory }: Site, { settings }: RedisFiles, setup: Setup): Promise<void> => {
     const file = settings.get('aclfile');
     if (!file) return;
     const path = resolve(directory, file);
-    await setup.run('sh', '-ec', `${IF_REPLACEABLE}; ${script}`, path, `${path}.holdfast-copy`);
+    await setup.run('sh', '-ec', `${IF_REPLACEABLE}; ${script}`, path, copyOf(path));
   };
 }

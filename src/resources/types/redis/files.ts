@@ -26,7 +26,7 @@ export type RedisFiles = {
 
 type Setting = readonly [name: string, value: string];
 
-const SETTING = /^[ \t]*([\w-]+)[ \t]+(["']?)(.*?)\2[ \t]*$/gm;
+const SETTING = /^[ \t]*["']?([\w-]+)["']?[ \t]+(["']?)(.*?)\2[ \t]*$/gm;
 /** Prints the files that match the pattern $1, which may be relative to the directory $0. */
 const PRINT = 'cd "$0" && IFS= && sed -s -e "" -- $1';
 
@@ -88,6 +88,13 @@ export async function currentLog({ directory }: Site, files: RedisFiles, setup: 
   const parts = await setup.read('cat', `${directory}/${manifest}`);
   const newest = [...parts.matchAll(/^file (\S+) .*\btype i\b/gm)].at(-1)?.[1];
   return `${directory}/${newest === undefined ? singleLog : `${logDirectory}/${newest}`}`;
+}
+
+/** The addresses and wildcards of `bind`. A minus marks an address that the machine may lack. */
+export function boundHosts({ settings }: RedisFiles): readonly string[] {
+  return (settings.get('bind') ?? '* ::*')
+    .split(/\s+/)
+    .map((host) => host.replace(/^["']?-|["']/g, ''));
 }
 
 /** The port for TLS if Redis must open no other one, or else null. */

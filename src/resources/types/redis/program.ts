@@ -3,7 +3,7 @@
  * and overwrites it at the next stop. So it must never start without a current log.
  */
 
-import { basename } from 'node:path';
+import { basename, dirname, resolve } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
 import { compareVersions } from '../../service/installation.ts';
 import { essentials, filesIn } from '../../service/places.ts';
@@ -27,7 +27,9 @@ import {
   turnLogOn,
 } from './log-off.ts';
 import { fillCopiedLog, repairLog } from './log-repair.ts';
+import { opening } from './opening.ts';
 import { probe } from './probe.ts';
+import { keepReplacedLog, preloadsSnapshot, replacing } from './replacing.ts';
 import { ENFORCED, localAccess, overrides, usage } from './settings.ts';
 import { convertSnapshot, keepForeignSnapshot, reportKeptSnapshot } from './snapshot.ts';
 import { vet, vetSettings } from './vet.ts';
@@ -89,6 +91,10 @@ export const service: Service = {
     const files = await filesOf(site, setup);
     return {
       places: await placesOf(site, files, setup),
+      // A pattern may match a new file.
+      watched: async () => files.includes.map((path) => dirname(resolve(site.directory, path))),
+      replacing: async () => replacing(files),
+      openBySettings: () => opening(site, files, setup),
       usage: async () => usage(files),
       overrides: async () => overrides(site, files),
       async prepareLaunch(launch) {
@@ -97,9 +103,11 @@ export const service: Service = {
         // The user's socket is a link to Holdfast's, and `unixsocketperm` decides who may connect.
         if (files.settings.get('unixsocket')) await setup.run('chmod', '711', site.run);
         await prepareAclFile(site, files, setup);
-        await keepForeignSnapshot(site, files, setup);
+        const isSnapshotWanted = preloadsSnapshot(site, files);
+        if (!isSnapshotWanted) await keepForeignSnapshot(site, files, setup);
         await repairLog(await currentLog(site, files, setup), site, setup);
-        await keepNewerSnapshot(site, files, setup, launch);
+        if (!isSnapshotWanted) await keepNewerSnapshot(site, files, setup, launch);
+        await keepReplacedLog(site, files, setup);
       },
       async audit() {
         await copyAclFile(site, files, setup);

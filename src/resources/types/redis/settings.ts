@@ -3,7 +3,7 @@ import { isAbsolute } from 'node:path';
 import { filesNeeded } from '../../service/needs.ts';
 import type { LocalAccess, Site, Usage } from '../../service/port.ts';
 import { overridden } from '../../service/remarks.ts';
-import { filesOf, type RedisFiles, tlsOnlyPort } from './files.ts';
+import { boundHosts, filesOf, type RedisFiles, tlsOnlyPort } from './files.ts';
 
 export const ENFORCED: Readonly<Record<string, string>> = {
   // Redis syncs each write before it answers, so an unfinished command at the end of its log was not acknowledged.
@@ -40,11 +40,13 @@ export function usage({ lines }: RedisFiles): Usage {
 
 export const localAccess: LocalAccess = {
   async wanted(site, setup) {
-    const { settings } = await filesOf(site, setup);
-    const [bind, socket = ''] = [settings.get('bind'), settings.get('unixsocket')];
-    // A minus marks an address that the machine may lack.
-    const hosts = (bind ?? '*').split(/\s+/).map((host) => host.replace(/^-|["']/g, ''));
-    return { hosts, isDefault: bind === undefined, sockets: isAbsolute(socket) ? [socket] : [] };
+    const files = await filesOf(site, setup);
+    const socket = files.settings.get('unixsocket') ?? '';
+    return {
+      hosts: boundHosts(files),
+      isDefault: !files.settings.has('bind'),
+      sockets: isAbsolute(socket) ? [socket] : [],
+    };
   },
 
   listenOn: (ips) => ['--bind', ...ips],

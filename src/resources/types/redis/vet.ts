@@ -5,16 +5,19 @@
 import { resolve } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
 import { MARKER } from '../../service/identity.ts';
+import { withoutLogin } from '../../service/opening.ts';
 import { entriesOf } from '../../service/places.ts';
 import type { Brought, Site } from '../../service/port.ts';
 import { type Setup, unsuitable } from '../../service/setup.ts';
 import { existingLog, filesOf, type RedisFiles, tlsOnlyPort } from './files.ts';
+import { opening } from './opening.ts';
+import { isReplica } from './replacing.ts';
 import { isConverted, vetSnapshot } from './snapshot.ts';
 
 /** What a directory may hold, and still be without data. */
 const SETTINGS = /\.(conf|d|acl|pem|crt|key|log|id|holdfast-draft|holdfast-copy)$/;
 
-/** @throws HoldfastError SERVICE_DATA_UNSUITABLE, SERVICE_DATA_MISSING */
+/** @throws HoldfastError SERVICE_DATA_UNSUITABLE, SERVICE_DATA_MISSING, SERVICE_WITHOUT_LOGIN */
 export async function vet(site: Site, setup: Setup, { mayBeEmpty }: Brought): Promise<void> {
   const { directory } = site;
   const entries = await setup.list(...entriesOf(directory), '-printf', '%P\\0');
@@ -26,6 +29,9 @@ export async function vet(site: Site, setup: Setup, { mayBeEmpty }: Brought): Pr
   // Other data may have served under Holdfast already, even without a record.
   const isFromOutside = mayBeEmpty && !entries.includes(MARKER);
   if (isFromOutside) vetSettings(site, files);
+  // The start checks this again, but only after it has converted a snapshot, of which the user may bring a newer one.
+  const open = await opening(site, files, setup);
+  if (open !== null) throw withoutLogin(open);
 
   const log = await existingLog(site, files, setup);
   const ambiguous = (ignored: string) =>
@@ -69,7 +75,7 @@ export async function vet(site: Site, setup: Setup, { mayBeEmpty }: Brought): Pr
  */
 export function vetSettings(site: Site, files: RedisFiles): void {
   const { settings } = files;
-  if (!/^no\s+one$/i.test(settings.get('replicaof') ?? 'no one')) {
+  if (isReplica(files)) {
     throw unsuitable(
       'a replica is read-only, and its master can erase its keys; remove "replicaof" or "slaveof" from redis.conf',
     );
