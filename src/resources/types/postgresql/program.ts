@@ -9,9 +9,11 @@ import { linesOfPidFile } from '../application/pid-file.ts';
 import { launchOptions } from './launch-options.ts';
 import { localAccess } from './local-access.ts';
 import { removeStaleLocks, socketLockOf } from './locks.ts';
+import { opening } from './opening.ts';
 import { loginFiles, places, watchedPaths } from './places.ts';
 import { probe, readiness } from './probe.ts';
 import { psql } from './psql.ts';
+import { replacing } from './replacing.ts';
 import { rememberSettings } from './settings.ts';
 import { endWaits, reportInterrupted } from './shutdown.ts';
 import { overrides, usage } from './usage.ts';
@@ -122,6 +124,8 @@ export const service: Service = {
     places: await places(site, setup),
     readPlaces: () => loginFiles(site, setup),
     watched: () => watchedPaths(site, setup),
+    replacing: () => replacing(site, setup),
+    openByAccounts: () => opening(site, setup),
     prepareLaunch: () => removeStaleLocks(site, setup),
     checkRestart: () => checkSettings(site, setup),
     async audit() {
