@@ -69,7 +69,7 @@ describe('settings that do not fit', () => {
     expect(await service.act('monitor')).toMatchObject({ status: 0 });
   });
 
-  it.each(['replicaof 127.0.0.1 1', 'cluster-enabled yes', 'port 0'])(
+  it.each(['cluster-enabled yes', 'port 0'])(
     'only degrade a service that has served, with or without a record: %s',
     async (line) => {
       const { shell, act, complaint, records } = await stoppedService('redis');

@@ -26,6 +26,7 @@ const DATABASES = [
   {
     name: 'PostgreSQL',
     fill: `echo 'host all all samenet trust' >> /etc/postgresql/15/main/pg_hba.conf
+      echo "listen_addresses = 'localhost, ${IP}'" >> /etc/postgresql/15/main/postgresql.conf
       /etc/init.d/postgresql start; su postgres -c "psql -c '${ORDERS}'"`,
     read: `psql -XAt -h ${IP} -U postgres -c 'table orders'`,
   },
