@@ -71,6 +71,7 @@ export const PATH_EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, nu
       'resources/service/data-directory.ts': 3,
       'resources/service/includes.ts': 1,
       'resources/service/local-clients.ts': 1,
+      'resources/service/opening.ts': 1,
       'resources/service/setup.ts': 10,
       'resources/service/stamp.ts': 1,
       'resources/types/nginx/own-configuration.ts': 1,
