@@ -27,6 +27,6 @@ export async function refuseReplacing(
   // Data that move in may have a forgotten setting, and many writes that are newer than its backup.
   if (expected === 'any-or-none' && setting.isRemovedAfterUse) return;
   throw new HoldfastError('SERVICE_REPLACES_DATA', {
-    detail: `${setting.cause}; remove it, or run \`holdfast data accept ${service}\` to give those data up`,
+    detail: `${setting.cause}; remove it, or run \`holdfast data accept ${service}\` to accept that once`,
   });
 }
