@@ -1,5 +1,5 @@
 /** Which start may have a setting that replaces the data, and which options of MariaDB and MySQL do that. */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { Site } from '../../../src/resources/service/port.ts';
 import { refuseReplacing } from '../../../src/resources/service/replacing.ts';
@@ -28,6 +28,7 @@ async function causeOf(lines: string, persisted?: object): Promise<string | unde
     return { name, value };
   });
   const setup = new Setup(null, new AbortController().signal);
+  setup.read = async (_cat, file = '') => readFileSync(file, 'utf8');
   return (await replacing({ directory } as Site, setup, options))?.cause;
 }
 
