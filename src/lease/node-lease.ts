@@ -49,8 +49,8 @@ export type LeaseEvent =
   | { readonly kind: 'frozen'; readonly epoch: Epoch }
   /** No grant of a later request ends before `downByMs`. Null: grants have their ordinary length again. */
   | { readonly kind: 'extend'; readonly downByMs: Millis | null }
-  /** This node may have been paused, so earlier requests no longer count. */
-  | { readonly kind: 'void' }
+  /** This node may have been paused, so earlier requests no longer count. `hasLostTime`: its clock has stood still. */
+  | { readonly kind: 'void'; readonly hasLostTime?: boolean }
   | { readonly kind: 'deadline' };
 
 type Named = { readonly requestId: number; readonly subjects: readonly LeaseSubject[] };
@@ -87,6 +87,8 @@ export class NodeLease {
   private readonly renewals = new OpenRenewals();
   private readonly length = new LeaseLength();
   private held: Held = NO_LEASE;
+  /** The last lease that this node has given up before its end. */
+  private voided: Held = NO_LEASE;
   private nextRequest: NextRequest = { kind: 'at', atMs: 0 };
   private readonly effects: LeaseEffect[] = [];
   /** `lastValidMs` at the last step. */
@@ -144,6 +146,15 @@ export class NodeLease {
     return this.held.kind === 'none' ? 0 : Math.max(0, this.held.end.serveUntilMs - now);
   }
 
+  /**
+   * The soft expiry that a voided lease would have had; 0 if none has covered the epoch. The leader still counts that
+   * grant, so a successor that waits for the whole lease starts later.
+   */
+  voidedUntilMs(epoch: Epoch): Millis {
+    const { voided } = this;
+    return voided.kind !== 'none' && voided.epochs.has(epoch) ? voided.end.serveUntilMs : 0;
+  }
+
   /** Only for the history: the last moment at which this node could serve. 0: it has had no lease. */
   lastValidMs(now: Millis): Millis {
     return this.held.kind === 'none' ? this.heldUntilMs : Math.min(now, this.held.end.serveUntilMs);
@@ -196,6 +207,8 @@ export class NodeLease {
         break;
       case 'void':
         this.askAnew(now);
+        if (event.hasLostTime) this.voided = NO_LEASE;
+        else if (this.held.kind !== 'none') this.voided = this.held;
         this.held = NO_LEASE;
         this.changed(this.names.keys());
         break;

@@ -74,7 +74,7 @@ export class LeaseHolder extends Part<
         // The clock has lost time, so an extension may be over.
         return [
           ...this.follow(this.extension.giveUp(), now),
-          ...this.void('the machine was paused', now),
+          ...this.void('the machine was paused', now, { hasLostTime: true }),
           { kind: 'suspend-inherited-volumes' },
           log('warn', 'this machine was paused', { byMs: Math.round(event.byMs) }),
         ];
@@ -95,8 +95,8 @@ export class LeaseHolder extends Part<
   }
 
   /** The guardian blocks all addresses in one step, also one whose start is under way. */
-  private void(cause: string, now: Millis): readonly Effect[] {
-    return [{ kind: 'silence' }, ...this.stepLease({ kind: 'void' }, now, cause)];
+  private void(cause: string, now: Millis, { hasLostTime = false } = {}): readonly Effect[] {
+    return [{ kind: 'silence' }, ...this.stepLease({ kind: 'void', hasLostTime }, now, cause)];
   }
 
   private answered(reply: OfKind<NodeEvent, 'lease-round-reply'>, now: Millis): readonly Effect[] {

@@ -49,11 +49,11 @@ import { isCompletelyUp } from '../../resources/run/run-view.ts';
 import { withTimeToStart } from '../../resources/run/start-time.ts';
 import { isStorage } from '../../resources/verdict.ts';
 import { type Context, Part } from '../context.ts';
-import { type Effect, type GroupContext, log, report } from '../effects.ts';
+import { type Effect, type FreezeScope, type GroupContext, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind, Ownership, OwnershipEvent } from '../events.ts';
 import { GroupChanges } from './group-changes.ts';
 import type { Handover } from './handover.ts';
-import { type LapseRule, LONGEST_LAPSE_MS, lapseRuleOf } from './lapse-rule.ts';
+import { type Grace, type LapseRule, LONGEST_LAPSE_MS, lapseRuleOf } from './lapse-rule.ts';
 import { PlannedStop, type StopRequest } from './planned-stop.ts';
 import { type ResourceReport, ResourceReporter } from './resource-report.ts';
 import { ServiceRecord } from './service-record.ts';
@@ -77,14 +77,14 @@ export type OwnedGroupEvent =
   | { readonly kind: 'flush-ahead' }
   | { readonly kind: 'turn-to-stop' };
 
-/** `waiting`: no grant has covered the group yet. `hasGrace`: the guardian knows that the group is silent. */
+/** `waiting`: no grant has covered the group yet. `grace` null: the group is not silent yet. */
 type Cover =
   | { readonly kind: 'waiting' | 'covered' | 'over' }
   | {
       readonly kind: 'lapsed';
       readonly sinceMs: Millis;
       readonly rule: LapseRule;
-      readonly hasGrace: boolean;
+      readonly grace: Grace | null;
     };
 
 /** The commit of a restart's report would slow the restart down. So it waits for the next report, or for this long. */
@@ -121,8 +121,10 @@ export class OwnedGroup extends Part<keyof Node> {
   /** What the guardian was told last. */
   private handover: Handover | null = null;
   /** Whether the agents can tell the guardian how to freeze the group, and whether the guardian was told to. */
-  private guardianFreeze: 'impossible' | 'unwanted' | 'wanted' = 'impossible';
+  private guardianFreeze: 'impossible' | 'unwanted' | FreezeScope = 'impossible';
   private restartWithinMs: Millis | null = null;
+  /** The daemon ends as soon as the group is down. */
+  private isLeaving = false;
   /** The daemon may end now: the guardian keeps the group long enough for the next one. */
   isReadyForRestart = false;
 
@@ -236,6 +238,7 @@ export class OwnedGroup extends Part<keyof Node> {
         break;
       case 'leave':
         if (this.isReadyForRestart) break;
+        this.isLeaving = true;
         // All nodes may be shutting down. Other groups could not begin their stop once the majority is gone.
         if (this.lapseRule.isDiskFenced) this.planStop('leave', now);
         else this.beginStop('', now);
@@ -379,10 +382,18 @@ export class OwnedGroup extends Part<keyof Node> {
 
   private get hardMs(): Millis {
     if (this.cover.kind !== 'lapsed') return Infinity;
-    const { sinceMs, rule, hasGrace } = this.cover;
+    const { sinceMs, rule, grace } = this.cover;
     // What is not adopted cannot stop gracefully, so its stop does not wait long for the lease.
-    const mayWait = hasGrace && !this.run.situation.adoption.delaysStop;
-    return sinceMs + (mayWait ? rule.renewedWithinMs : rule.silentWithinMs);
+    if (grace !== null && !this.run.situation.adoption.delaysStop)
+      return sinceMs + rule.renewedWithinMs[grace === 'long' ? this.graceUnder(rule) : grace];
+    const leaseEndMs = rule.usesWholeLease ? this.node.lease.voidedUntilMs(this.run.epoch) : 0;
+    return Math.max(sinceMs + rule.silentWithinMs, leaseEndMs);
+  }
+
+  /** Without the fence of its disk, a group stops only under a lease. A shutdown does not wait minutes for that. */
+  private graceUnder({ isDiskFenced, longestGrace }: LapseRule): Grace {
+    const mayWaitLong = !this.isLeaving && this.run.situation.slots.areOnlyProcesses;
+    return isDiskFenced || mayWaitLong ? longestGrace : 'short';
   }
 
   /** A policy can change within an epoch, so each use looks the rule up. */
@@ -511,14 +522,16 @@ export class OwnedGroup extends Part<keyof Node> {
   /** After a short lapse, a restart may still get its extension. Without that, the leader would move the group. */
   private staysFrozenInRestart(now: Millis): boolean {
     const { cover, restartWithinMs, node } = this;
-    if (restartWithinMs === null || cover.kind !== 'lapsed' || !cover.hasGrace) return false;
+    if (restartWithinMs === null || cover.kind !== 'lapsed' || cover.grace !== 'long') return false;
     return now >= cover.sinceMs + node.config.timeouts.leaseMs;
   }
 
   private updateHandover(now: Millis): void {
     const { cover, ownership, restartWithinMs, node } = this;
     const isExtended = node.lease.isExtended && cover.kind === 'covered';
-    const freezes = this.guardianFreeze !== 'impossible' && this.lapseRule.isDiskFenced;
+    const { isDiskFenced, longestGrace } = this.lapseRule;
+    const freezes = this.guardianFreeze !== 'impossible' && longestGrace === 'long';
+    const scope = isDiskFenced ? 'behind-fence' : 'completely';
     const isInTime = this.awaitsDaemon && comesBackInTime(node);
     const stay = stayOf(this.run, {
       isLapsed: cover.kind === 'lapsed',
@@ -540,10 +553,20 @@ export class OwnedGroup extends Part<keyof Node> {
       return;
     }
     const isKnown = !this.isHandoverStale && isEqual(handover, before);
-    if (isKnown && freezes === (this.guardianFreeze === 'wanted')) return;
-    if (this.guardianFreeze !== 'impossible') this.guardianFreeze = freezes ? 'wanted' : 'unwanted';
+    if (isKnown && (freezes ? scope : null) === this.toldFreeze) return;
+    if (this.guardianFreeze !== 'impossible') this.guardianFreeze = freezes ? scope : 'unwanted';
     this.isHandoverStale = false;
-    this.effects.push({ kind: 'handover', ...ownership, handover, ...(freezes && { freezes }) });
+    this.effects.push({
+      kind: 'handover',
+      ...ownership,
+      handover,
+      ...(freezes && { freezes: scope }),
+    });
+  }
+
+  private get toldFreeze(): FreezeScope | null {
+    const { guardianFreeze } = this;
+    return guardianFreeze === 'impossible' || guardianFreeze === 'unwanted' ? null : guardianFreeze;
   }
 
   private get handoverFacts() {
@@ -569,7 +592,7 @@ export class OwnedGroup extends Part<keyof Node> {
   /** covered -> lapsed, or waiting -> lapsed for a group that is inherited without a lease. */
   private lapse(now: Millis): void {
     const rule = this.lapseRule;
-    this.cover = { kind: 'lapsed', sinceMs: now, rule, hasGrace: false };
+    this.cover = { kind: 'lapsed', sinceMs: now, rule, grace: null };
     this.effects.push(log('warn', `the lease of ${this.ownership.group} has lapsed`));
     this.stepRun({ kind: 'lease', state: 'suspend', isDiskFenced: rule.isDiskFenced }, now);
   }
@@ -759,18 +782,19 @@ export class OwnedGroup extends Part<keyof Node> {
 
   /** The suspended group is silent. So daemon and guardian may wait for a renewal. */
   private beginGrace(): void {
-    if (this.cover.kind !== 'lapsed' || this.cover.hasGrace) return;
-    this.cover = { ...this.cover, hasGrace: true };
+    if (this.cover.kind !== 'lapsed' || this.cover.grace !== null) return;
     const { sinceMs, rule } = this.cover;
-    const downByMs = sinceMs + rule.renewedWithinMs + this.node.config.timeouts.teardownMs;
-    const awaits = rule.isDiskFenced && ({ awaitsThaw: true } as const);
+    const grace = this.graceUnder(rule);
+    this.cover = { ...this.cover, grace };
+    const downByMs = sinceMs + rule.renewedWithinMs[grace] + this.node.config.timeouts.teardownMs;
+    const awaits = grace === 'long' && ({ awaitsThaw: true } as const);
     this.effects.push({ kind: 'frozen', ...this.ownership, downByMs, ...awaits });
   }
 
   /** The guardian must know this before a resource resumes. A short grace has ended with the renewal itself. */
   private endGrace(): void {
     const { cover } = this;
-    if (cover.kind === 'lapsed' && cover.hasGrace && cover.rule.isDiskFenced)
+    if (cover.kind === 'lapsed' && cover.grace === 'long')
       this.effects.push({ kind: 'thawed', ...this.ownership });
   }
 }

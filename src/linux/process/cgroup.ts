@@ -46,16 +46,12 @@ export function inCgroup(path: string, argv: readonly string[]): readonly string
 }
 
 /**
- * Freezes every process of the group, and waits until the kernel confirms it.
+ * No process of the group runs its own code after this call. It does not wait for the kernel's confirmation, which is
+ * withheld while a process waits for its disk (src/lease/README.md, "A requested freeze is enough"). A group that is
+ * gone is a success.
  *
- * @throws HoldfastError CGROUP_FAILED, also at the deadline.
+ * @throws HoldfastError CGROUP_FAILED
  */
-export async function freezeCgroup(path: string, bound: FreezeBound): Promise<void> {
-  if (bound.isAskEnough) askFreezer(path, true);
-  else await setFrozen(path, true, bound);
-}
-
-/** Does not wait (see `FreezeBound`). A group that is gone is a success. @throws HoldfastError CGROUP_FAILED */
 export function askToFreeze(path: string): void {
   writeUnlessGone(path, 'freeze', '1');
 }
@@ -65,22 +61,15 @@ export function isAskedToFreeze(path: string): boolean {
   return textOf(join(path, 'cgroup.freeze')).trim() === '1';
 }
 
-export const thawCgroup = (path: string, bound: Bound) => setFrozen(path, false, bound);
-
-/**
- * `isAskEnough`: do not wait for the confirmation. The kernel withholds it while a process waits for its disk, but no
- * process of the group returns to its own code after the request.
- */
-export type FreezeBound = Bound & { readonly isAskEnough?: boolean | undefined };
+/** @throws HoldfastError CGROUP_FAILED, also if the group is still frozen at the deadline. */
+export async function thawCgroup(path: string, bound: Bound): Promise<void> {
+  askFreezer(path, false);
+  const isThawed = await pollUntil(bound, () => eventOf(path, 'frozen') === 0);
+  if (!isThawed) throw new HoldfastError('CGROUP_FAILED', { path, what: 'freeze', frozen: false });
+}
 
 function askFreezer(path: string, frozen: boolean): void {
   attempt(path, 'freeze', () => writeFileSync(join(path, 'cgroup.freeze'), frozen ? '1' : '0'));
-}
-
-async function setFrozen(path: string, frozen: boolean, bound: Bound): Promise<void> {
-  askFreezer(path, frozen);
-  const settled = await pollUntil(bound, () => eventOf(path, 'frozen') === (frozen ? 1 : 0));
-  if (!settled) throw new HoldfastError('CGROUP_FAILED', { path, what: 'freeze', frozen });
 }
 
 /**

@@ -39,6 +39,10 @@ type Facts = {
   state: State;
   /** Of the start or stop that is under way. `held`: it waits for the lease, and a start is frozen. */
   hold: 'never' | 'held' | 'released';
+  /** The agent has frozen the action that is held. */
+  isHeldFrozen: boolean;
+  /** Its last freeze has left something active that is not a process. */
+  staysActive: boolean;
   /** The last progress of the action that is under way. Null: it has reported none. */
   progress: string | null;
   /** How the last action has failed. Null: it has not. */
@@ -66,6 +70,8 @@ export class Action {
     this.own = {
       state: 'stopped',
       hold: 'never',
+      isHeldFrozen: false,
+      staysActive: false,
       progress: null,
       code: null,
       isPrepared: !this.needsPreparation,
@@ -112,14 +118,17 @@ export class Action {
     own.state = during;
     own.progress = null;
     own.hold = 'never';
+    own.isHeldFrozen = false;
     own.wasTouched = true;
     own.isForced = verb === 'kill';
     own.isUnclean ||= own.isForced;
   }
 
-  succeed(verb: ActionVerb, { byForce = false }: Pick<ActionEnd, 'byForce'> = {}): void {
+  succeed(verb: ActionVerb, end: Pick<ActionEnd, 'byForce' | 'staysActive'> = {}): void {
     const { own } = this;
+    const { byForce = false, staysActive = false } = end;
     this.answer(verb, TRANSITIONS[verb].to, null);
+    own.staysActive = staysActive;
     if (verb === 'prepare') own.isPrepared = true;
     if (verb === 'start') own.isUnclean = false;
     if (own.state !== 'stopped') return;
@@ -157,7 +166,15 @@ export class Action {
   setHeld(isHeld: boolean): boolean {
     if ((this.own.hold === 'held') === isHeld) return false;
     this.own.hold = isHeld ? 'held' : 'released';
+    this.own.isHeldFrozen = false;
     return true;
+  }
+
+  /** An answer that comes after the release is late. */
+  noteFrozen({ staysActive }: Pick<ActionEnd, 'staysActive'>): void {
+    if (this.own.hold !== 'held') return;
+    this.own.isHeldFrozen = true;
+    this.own.staysActive = staysActive === true;
   }
 
   /** started -> suspended: its start or adoption has ended, and its processes may be frozen. */

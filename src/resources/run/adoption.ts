@@ -73,10 +73,10 @@ export class Adoption {
   }
 
   /** The lease has lapsed. False: the guardian cannot keep the group. */
-  freeze({ isDiskFenced }: { readonly isDiskFenced: boolean }): boolean {
+  freeze(): boolean {
     const { state } = this;
     assert(state.kind === 'running', 'only an inherited group is frozen by the guardian');
-    if (state.freeze !== 'impossible') state.freeze = isDiskFenced ? 'frozen' : 'impossible';
+    if (state.freeze !== 'impossible') state.freeze = 'frozen';
     return state.freeze === 'frozen';
   }
 

@@ -119,6 +119,8 @@ export function nextToStop(slot: Slot, run: Situation): Next {
   if (isForced) return { kind: 'act', verb: 'kill' };
   if (slot.class === 'application') {
     if (action.is('suspending')) return waitsFor('own-action');
+    // What a failed action has left is not frozen, so it cannot wait for the lease.
+    if (action.is('failed') && run.lease === 'lapsed') return { kind: 'act', verb: 'kill' };
     // A stop thaws the application (P5).
     if ((action.is('suspended') || hold === 'held') && !mayThaw(run)) return waitsFor('lease');
   }

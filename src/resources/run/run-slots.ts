@@ -154,9 +154,17 @@ export class Slots {
     return this.all.every((other) => LOSS_RANK[other.class] >= rank || other.action.isOver);
   }
 
-  /** Nothing that clients can see is up, coming up, or not yet silent. */
+  /** Each address is silent, and each application is down or frozen, perhaps in the middle of its start or stop. */
   get silent(): boolean {
-    return this.all.every((slot) => !isVisible(slot) || slot.action.is(...SILENT));
+    const isSilent = ({ action }: Slot) =>
+      action.is(...SILENT) || (action.is('starting', 'stopping') && action.facts.isHeldFrozen);
+    return this.all.filter(isVisible).every(isSilent);
+  }
+
+  /** The freeze has stopped all that the applications do, so they are as harmless as after a kill. */
+  get areOnlyProcesses(): boolean {
+    const actions = this.all.flatMap((slot) => (slot.class === 'application' ? slot.action : []));
+    return actions.every((action) => !action.facts.staysActive && !action.isGivenUp);
   }
 
   get areAddressesSilent(): boolean {

@@ -12,8 +12,8 @@ export type RunState =
 
 /**
  * - `awaited`: no grant has covered the epoch yet.
- * - `lapsed`: the group must fall silent at once.
- * - `lapsed-behind-fence`: its own disk fences it, so it may also wait in a start, and stop gracefully.
+ * - `lapsed`: all of the group must be frozen, also a start or a stop.
+ * - `lapsed-behind-fence`: its own disk fences it, so it may stop gracefully, and go on with a start that cannot freeze.
  */
 export type LeaseState = 'awaited' | 'valid' | 'lapsed' | 'lapsed-behind-fence';
 

@@ -38,6 +38,8 @@ export type ActionEnd = {
   readonly hasRecovered?: boolean;
   /** `stop` only: it ended by force, and not gracefully. */
   readonly byForce?: boolean;
+  /** `suspend` of an application only: it is not a process in a cgroup, so only its stop takes it away. */
+  readonly staysActive?: true;
 };
 
 /** What an earlier daemon has left unfinished. Each list has names of resources. Missing: it is empty. */
@@ -100,6 +102,8 @@ export type RunEvent =
       readonly code: string | null;
       readonly detail: string;
     }
+  /** The start or stop that a `hold-action` has held is frozen. `staysActive`: as in `ActionEnd`. */
+  | { readonly kind: 'action-frozen'; readonly resource: string; readonly staysActive?: true }
   /** The running action of a resource has advanced. */
   | { readonly kind: 'progress'; readonly resource: string; readonly detail: string }
   /** A monitor or watch found the resource not running or broken. */
@@ -112,7 +116,7 @@ export type RunEvent =
       readonly lastedMs?: Millis;
     }
   | { readonly kind: 'lease'; readonly state: 'serve' | 'resume' | 'lost' }
-  /** `isDiskFenced`: only a successor kills this group, so it may also wait in a start, and stop gracefully. */
+  /** `isDiskFenced`: the group may stop gracefully without a lease, and go on with a start that cannot be frozen. */
   | { readonly kind: 'lease'; readonly state: 'suspend'; readonly isDiskFenced?: boolean }
   /** A committed `release`, or the daemon is asked to stop. */
   | { readonly kind: 'stop' }
@@ -134,14 +138,17 @@ export type RunEffect =
       readonly timeoutMs: Millis;
       /** `prepare` only: it first waits until the application's file systems have free space. */
       readonly awaitsFreeSpace?: true;
-      /** `suspend` only: see `ActionContext`. */
-      readonly isDiskFenced?: true;
     }
   /**
-   * Stops the timeout of the start or stop that is under way, or lets it go on. A start is frozen too.
-   * A hold ends with its action.
+   * Stops the timeout of the start or stop that is under way, or lets it go on. A start is frozen too, and so is a
+   * stop with `mustFreeze`, which asks for an `action-frozen`. A hold ends with its action.
    */
-  | { readonly kind: 'hold-action'; readonly resource: string; readonly isHeld: boolean }
+  | {
+      readonly kind: 'hold-action';
+      readonly resource: string;
+      readonly isHeld: boolean;
+      readonly mustFreeze?: true;
+    }
   /** Syncs the mounts before this optional application starts again. It has no timeout, and changes nothing. */
   | { readonly kind: 'check-writes'; readonly resource: string }
   /** `GroupResources.definitions` has changed. It comes before the first action that relies on the change. */

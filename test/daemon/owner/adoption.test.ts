@@ -238,7 +238,7 @@ describe('a group that the guardian can freeze', () => {
     const owner = aRepairingOwner();
     expect(ofKind(owner.effects, 'handover').at(-1)).toMatchObject({
       handover: { isRepairing: true },
-      freezes: true,
+      freezes: 'behind-fence',
     });
     owner.finish();
     expect(owner.handover).toMatchObject({ state: { epoch: 1 } });

@@ -4,12 +4,13 @@ import { describe, expect, it } from 'vitest';
 import { DEFAULT_POLICY } from '../../../src/cluster/policy.ts';
 import { LONGEST_LAPSE_MS, lapseRuleOf } from '../../../src/daemon/owner/lapse-rule.ts';
 import { LONGEST_SUSPENSION_MS } from '../../../src/linux/network/packet-filter.ts';
-import { definition, resource } from '../../cluster/a-cluster.ts';
+import { definition, releaseTo, resource } from '../../cluster/a-cluster.ts';
 import { ofKind, TIMEOUTS } from '../a-node.ts';
-import { newOwner, type Owner, servingOwner, WEB } from './an-owner.ts';
+import { END, newOwner, type Owner, servingOwner, WEB } from './an-owner.ts';
 
 const { teardownMs: W, quorumLossGraceMs: GRACE, leaseMs: L } = TIMEOUTS;
 const SOFT_MS = L - W;
+const FROZEN = { kind: 'action-frozen', ...WEB, resource: 'app' } as const;
 
 /** The policy changes while the group runs. */
 function waitingForLease(owner: Owner): Owner {
@@ -44,9 +45,25 @@ it('no disk fences a group that has only an address', () => {
   expect(rule.isDiskFenced).toBe(false);
 });
 
+it.each([
+  ['a disk', ['lun'], { longestGrace: 'long', usesWholeLease: true }],
+  ['no storage', [], { longestGrace: 'short', usesWholeLease: true }],
+  ['a volume', ['volume'], { longestGrace: 'short', usesWholeLease: true }],
+  ['a disk and a volume', ['lun', 'volume'], { longestGrace: 'short', usesWholeLease: true }],
+])('an application that needs nothing, in a group with %s', (_, names, expected) => {
+  const storage = names.map((name) => resource(name, name === 'lun' ? 'disk' : name));
+  const resources = [...storage, resource('cron', 'application')];
+  expect(lapseRuleOf(resources, DEFAULT_POLICY, TIMEOUTS)).toMatchObject(expected);
+});
+
+it('the successor of an application on a volume does not wait for the whole lease', () => {
+  const resources = [resource('shared', 'volume'), resource('app', 'application', ['shared'])];
+  expect(lapseRuleOf(resources, DEFAULT_POLICY, TIMEOUTS).usesWholeLease).toBe(false);
+});
+
 describe.each([
   ['that its disk fences', servingOwner, L, LONGEST_LAPSE_MS],
-  ['with wait-for-lease', () => waitingForLease(servingOwner()), W, W + GRACE],
+  ['with wait-for-lease', () => waitingForLease(servingOwner()), W, LONGEST_LAPSE_MS],
 ])('a serving group %s', (_, anOwner, silentWithinMs, renewedWithinMs) => {
   it.each([SOFT_MS, 60_000])(
     'is killed if it is not silent in time after a lapse at %i ms',
@@ -89,18 +106,57 @@ it('a grant after the hard expiry thaws nothing, even if the timer is late', () 
   expect(owner.phase).toBe('killing');
 });
 
-it('only the freeze of a group that its disk fences need not be confirmed', () => {
-  const flags = [servingOwner(), waitingForLease(servingOwner())].map((owner) => {
-    owner.forget().wait(SOFT_MS);
-    const asked = ofKind(owner.effects, 'act');
-    return asked.find(({ definition: { name } }) => name === 'app')?.isDiskFenced;
+describe('with wait-for-lease, a group that is not silent after its node has voided the lease', () => {
+  const isolated = { kind: 'isolated', why: 'it is alone' } as const;
+
+  it('is killed only when that lease would have expired', () => {
+    const owner = waitingForLease(servingOwner());
+    owner.step(isolated);
+    owner.wait(SOFT_MS - 1);
+    expect(owner.phase).toBe('serving');
+    owner.wait(1);
+    expect(owner.phase).toBe('killing');
   });
-  expect(flags).toEqual([true, undefined]);
+
+  it('gets no such time if the clock has stood still', () => {
+    const owner = waitingForLease(servingOwner());
+    owner.step(isolated);
+    owner.step({ kind: 'paused', byMs: 10 * L });
+    owner.wait(W);
+    expect(owner.phase).toBe('killing');
+  });
+});
+
+/** Its application is no process, such as an address that an OCF agent has added. */
+function lapsedBesideNoProcess(owner: Owner): Owner {
+  owner.wait(SOFT_MS);
+  owner.hold('app');
+  owner.finish();
+  const end = { ...END, ok: true, staysActive: true } as const;
+  owner.step({ kind: 'action-done', ...WEB, resource: 'app', verb: 'suspend', end });
+  return owner;
+}
+
+it.each([
+  ['waits for a successor behind the fence of its disk', servingOwner, 'serving'],
+  ['is killed after two leases otherwise', () => waitingForLease(servingOwner()), 'killing'],
+])('what cannot be frozen %s', (_, anOwner, phase) => {
+  const owner = lapsedBesideNoProcess(anOwner());
+  owner.wait(W + GRACE - 1);
+  expect(owner.phase).toBe('serving');
+  owner.wait(1);
+  expect(owner.phase).toBe(phase);
 });
 
 it.each([
   ['that its disk fences', servingOwner, true, ['thawed', 'act']],
-  ['with wait-for-lease', () => waitingForLease(servingOwner()), undefined, ['act']],
+  ['with wait-for-lease', () => waitingForLease(servingOwner()), true, ['thawed', 'act']],
+  [
+    'that is not frozen completely',
+    () => lapsedBesideNoProcess(waitingForLease(servingOwner())),
+    undefined,
+    ['act'],
+  ],
 ])('the end of the grace of a group %s', (_, anOwner, awaitsThaw, expected) => {
   const owner = anOwner();
   owner.wait(SOFT_MS);
@@ -141,6 +197,26 @@ describe('a stop without a lease', () => {
     owner.step({ kind: 'leave' });
     owner.finish();
     expect(owner.asked('stop')).toEqual([]);
+    owner.wait(W + GRACE);
+    expect(owner.phase).toBe('killing');
+  });
+
+  it('is frozen with wait-for-lease, and goes on after the renewal', () => {
+    const owner = waitingForLease(servingOwner());
+    owner.commit(releaseTo(null));
+    owner.hold('app');
+    owner.wait(SOFT_MS);
+    owner.finish();
+    expect(ofKind(owner.effects, 'hold-action')).toMatchObject([{ mustFreeze: true }]);
+    owner.step(FROZEN);
+    owner.wait(10 * L);
+    owner.acknowledge();
+    owner.finish();
+    expect([owner.phase, holdsOf(owner), owner.asked('kill')]).toEqual([
+      'stopping',
+      [true, false],
+      [],
+    ]);
   });
 });
 
@@ -175,12 +251,30 @@ describe('a start that a lapse meets', () => {
     expect(owner.asked('stop')).toEqual(['app']);
   });
 
-  it('is killed with wait-for-lease', () => {
+  it.each([
+    ['waits if its agent has frozen it', [FROZEN], 'starting'],
+    ['is killed if its agent has not', [], 'killing'],
+  ])('with wait-for-lease, it %s', (_, answers, phase) => {
     const owner = waitingForLease(startingOwner());
     owner.wait(SOFT_MS);
     owner.finish();
+    for (const answer of answers) owner.step(answer);
     owner.wait(W);
-    expect([owner.phase, holdsOf(owner)]).toEqual(['killing', []]);
+    expect([owner.phase, holdsOf(owner)]).toEqual([phase, [true]]);
+  });
+
+  it('with wait-for-lease, it is killed alone if it fails, because a stop would thaw it', () => {
+    const owner = waitingForLease(startingOwner());
+    owner.wait(SOFT_MS);
+    owner.finish();
+    owner.step(FROZEN);
+    owner.release('app');
+    owner.finish('app');
+    expect([owner.phase, owner.asked('stop'), owner.asked('kill')]).toEqual([
+      'starting',
+      [],
+      ['app'],
+    ]);
   });
 });
 

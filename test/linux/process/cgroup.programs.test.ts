@@ -1,6 +1,6 @@
 /** Kills real cgroups. */
 import { spawn } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { assertDefined } from '../../../src/lib/assert.ts';
@@ -9,9 +9,17 @@ import {
   askToFreeze,
   cgroupBase,
   createCgroup,
+  inCgroup,
   isPopulated,
   killCgroup,
+  thawCgroup,
 } from '../../../src/linux/process/cgroup.ts';
+import { processStat } from '../../../src/linux/process/process.ts';
+import { LoopDisk } from '../../resources/support/loop-disk.ts';
+import { must, works } from '../../resources/support/shell.ts';
+import { scratch } from '../../tools/scratch.ts';
+import { until } from '../../tools/until.ts';
+import { untilFrozen } from '../support/alive.ts';
 import { requireKernel } from '../support/kernel.ts';
 
 await requireKernel('control groups v2');
@@ -52,4 +60,38 @@ it('a frozen control group that outlives its kill is thawed', async () => {
 
 it('a control group that is gone needs no freeze', () => {
   expect(() => askToFreeze(join(base, 'holdfast-gone'))).not.toThrow();
+});
+
+it('a process that waits for its disk runs no more code after the request for a freeze', async () => {
+  const directory = scratch('holdfast-freeze-');
+  const [mountPoint, mark] = [join(directory, 'disk'), join(directory, 'went-on')];
+  mkdirSync(mountPoint);
+  const image = join(directory, 'image');
+  const disk = new LoopDisk({
+    image,
+    mountPoint,
+    fstype: 'ext4',
+    mountOption: undefined,
+    size: '16M',
+  });
+  disk.format();
+  onTestFinished(() => disk.remove());
+  const path = aCgroup();
+  must('fsfreeze', '--freeze', mountPoint);
+  onTestFinished(() => void works('fsfreeze', '--unfreeze', mountPoint));
+  const script = `: > ${mountPoint}/file; : > ${mark}`;
+  const [shell = '', ...argv] = inCgroup(path, ['sh', '-c', script]);
+  const { pid = 0 } = spawn(shell, argv, { stdio: 'ignore' });
+  const waits = () =>
+    processStat(pid)?.state === 'D' && /rwsem/.test(readFileSync(`/proc/${pid}/wchan`, 'utf8'));
+  await until(waits, { what: 'the process waits for its disk' });
+
+  askToFreeze(path);
+  expect(readFileSync(join(path, 'cgroup.events'), 'utf8')).toContain('frozen 0');
+  must('fsfreeze', '--unfreeze', mountPoint);
+  await untilFrozen(path);
+  expect(existsSync(mark)).toBe(false);
+
+  await thawCgroup(path, bound);
+  await until(() => existsSync(mark), { what: 'the thawed process goes on' });
 });

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { mountedHierarchy } from '../../../src/linux/process/cgroup.ts';
 import { processStat } from '../../../src/linux/process/process.ts';
+import { until } from '../../tools/until.ts';
 
 export function isAlive(pid: number): boolean {
   const stat = processStat(pid);
@@ -14,4 +15,10 @@ export function isFrozen(pid: number): boolean {
   const events = `${mountedHierarchy()}${cgroup}/cgroup.events`;
   const hasFrozenCgroup = existsSync(events) && readFileSync(events, 'utf8').includes('frozen 1');
   return hasFrozenCgroup || processStat(pid)?.state === 'T';
+}
+
+/** The kernel confirms a freeze a moment after the request. */
+export async function untilFrozen(cgroup: string): Promise<void> {
+  const events = () => readFileSync(`${cgroup}/cgroup.events`, 'utf8');
+  await until(() => /populated 1\s+frozen 1/.test(events()), { what: `${cgroup} is frozen` });
 }
