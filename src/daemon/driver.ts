@@ -318,6 +318,7 @@ export class Driver implements NodeContext {
       case 'reloaded':
       case 'writes-checked':
       case 'recovery-estimate':
+      case 'action-frozen':
       case 'progress':
         this.tell(event, this.groups);
         break;

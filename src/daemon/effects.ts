@@ -57,6 +57,9 @@ export type RoundId = {
 /** What a resource agent is told, without the signal of one action. */
 export type GroupContext = Omit<ActionContext, 'signal' | 'progress' | 'powerTargets' | 'isMember'>;
 
+/** `completely`: no disk fences the group, so each of its applications must be a process that can be frozen. */
+export type FreezeScope = 'behind-fence' | 'completely';
+
 type InnerEffect =
   | { readonly kind: 'raft'; readonly event: Exclude<RaftEvent, { kind: 'read' }> }
   /** Asks Raft whether this node still leads. */
@@ -148,7 +151,7 @@ export type GuardianOutput =
       readonly kind: 'handover';
       readonly handover: Handover | null;
       /** At the end of the lease, the guardian freezes the group and does not tear it down. */
-      readonly freezes?: true;
+      readonly freezes?: FreezeScope;
     })
   /** An adoption has failed. Only the guardian knows all that must be undone. */
   | OfKind<ToGuardian, 'tear-down'>;
@@ -195,13 +198,13 @@ export type Output =
       readonly verb: ActionVerb;
       readonly timeoutMs: Millis;
       readonly awaitsFreeSpace?: true;
-      readonly isDiskFenced?: true;
     })
   | {
       readonly kind: 'hold-action';
       readonly group: GroupId;
       readonly resource: string;
       readonly isHeld: boolean;
+      readonly mustFreeze?: true;
     }
   /** In place of a `start`, and answered like one. */
   | (OnResource & { readonly kind: 'adopt'; readonly timeoutMs: Millis })

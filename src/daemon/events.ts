@@ -62,7 +62,7 @@ type RequestEvent =
 /** From the resource agents and the guardian, about a group that runs here. */
 export type OwnershipEvent = Ownership &
   (
-    | OfKind<RunEvent, 'action-done' | 'broken' | 'progress'>
+    | OfKind<RunEvent, 'action-done' | 'action-frozen' | 'broken' | 'progress'>
     /** `code` says why a running resource is degraded. Null: it is well again. */
     | {
         readonly kind: 'health';

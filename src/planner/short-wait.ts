@@ -6,6 +6,7 @@
  */
 
 import { criticalIn } from '../cluster/critical.ts';
+import type { ResourceDefinition } from '../cluster/definition.ts';
 import { needsFencedStorage, withNeeds } from '../cluster/dependencies.ts';
 import { formerDefinitions } from '../cluster/edit.ts';
 import { policyOf } from '../cluster/policy.ts';
@@ -31,12 +32,19 @@ export function allowsShortWait(
   definition: GroupState['definition'],
   classOf: PlannerInput['classOf'],
 ): boolean {
-  const resources = criticalIn(definition.resources);
-  const isFenced = resources.every(
+  const isFenced = mayRelyOnFences(criticalIn(definition.resources), classOf);
+  return isFenced && !policyOf(definition).waitsForLease;
+}
+
+/** Whether a fence makes each application among these critical resources harmless. */
+export function mayRelyOnFences(
+  resources: readonly ResourceDefinition[],
+  classOf: PlannerInput['classOf'],
+): boolean {
+  return resources.every(
     (resource) =>
       classOf(resource) !== 'application' ||
       needsFencedStorage(resource, resources) ||
       withNeeds(resources, resource.needs).some(isPowerFence),
   );
-  return isFenced && !policyOf(definition).waitsForLease;
 }

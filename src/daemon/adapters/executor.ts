@@ -16,6 +16,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
 import { abortable, withDeadline } from '../../linux/deadline.ts';
+import { freezesProcesses } from '../../linux/teardown.ts';
 import { adoptWithRetries } from '../../resources/adopt.ts';
 import {
   type ActionContext,
@@ -59,8 +60,10 @@ type Attempt = Action & {
   readonly ended: PromiseWithResolvers<void>;
   /** The executor has stopped waiting for the agent. */
   isAbandoned: boolean;
-  /** Only the start of an application has one. */
+  /** Only the start and the stop of an application have one. */
   hold?: StartHold;
+  /** The run waits for `action-frozen`. */
+  mustFreeze?: boolean;
   readonly askedMs: Millis;
   /** The end of its timeout, on the clock that measures it. Missing: the agent has not been called yet. */
   deadline?: { readonly clock: Clock; readonly atMs: Millis };
@@ -112,11 +115,12 @@ export class Executor {
       isAbandoned: false,
       askedMs: this.#ports.clock.now(),
     };
-    if (verb === 'start' && classOf(definition) === 'application' && !action.inherited)
-      attempt.hold = this.#holdOf(attempt);
     const isApplicationStop = verb === 'stop' && classOf(definition) === 'application';
     const storageClock = isApplicationStop ? this.#watcher.storageClock(action.context) : undefined;
     if (storageClock) attempt.stopClock = new StorageClock(storageClock, LONGEST_LAPSE_MS);
+    const isApplicationStart = verb === 'start' && classOf(definition) === 'application';
+    if (isApplicationStop || (isApplicationStart && !action.inherited))
+      attempt.hold = this.#holdOf(attempt);
     this.#attempts.set(key, attempt);
     this.#leftBehind.delete(key);
     void this.#run(attempt, before).then((end) => {
@@ -134,10 +138,12 @@ export class Executor {
   }
 
   /** A start that has just ended needs no hold: the run suspends its resource. */
-  holdAction({ group, resource, isHeld }: OfKind<Output, 'hold-action'>): void {
+  holdAction({ group, resource, isHeld, mustFreeze }: OfKind<Output, 'hold-action'>): void {
     const attempt = this.#attempts.get(`${group}/${resource}`);
-    attempt?.hold?.set(isHeld);
-    attempt?.stopClock?.note('lease', isHeld);
+    if (attempt === undefined) return;
+    attempt.mustFreeze = mustFreeze === true;
+    attempt.hold?.set(isHeld && (attempt.mustFreeze || attempt.verb === 'start'));
+    attempt.stopClock?.note('lease', isHeld);
   }
 
   /** The actions of critical resources. The waits for a link and for free space have no deadline on this node. */
@@ -236,7 +242,8 @@ export class Executor {
     if (earlier !== undefined) await this.#awaitEarlier(attempt, earlier);
     let outcome = this.#refusal(attempt) ?? (await this.#call(attempt, leftMs));
     attempt.isAbandoned = true;
-    await attempt.hold?.end();
+    const hasStopped = attempt.verb === 'stop' && [0, 7].includes(outcome.status);
+    await (hasStopped ? attempt.hold?.endWithThaw() : attempt.hold?.end());
     if (attempt.verb === 'start' && outcome.status !== 0 && !attempt.inherited) {
       const context = { ...attempt.context, signal: attempt.abort.signal };
       outcome = blamedOn(await whatIsFull(this.#ports, attempt.definition, context), outcome);
@@ -252,6 +259,7 @@ export class Executor {
       spawnedMs,
       byForce,
       ...(quietMs !== undefined && { quietMs }),
+      ...(attempt.verb === 'suspend' && this.#afterFreeze(attempt)),
       ...(outcome.hasRecovered && { hasRecovered: true }),
     };
   }
@@ -286,9 +294,7 @@ export class Executor {
     const mayWait =
       verb === 'stop' || (verb === 'start' && !isStorage(definition) && !attempt.inherited);
     const storageClock =
-      attempt.hold?.clock ??
-      attempt.stopClock ??
-      (mayWait ? this.#watcher.storageClock(attempt.context) : undefined);
+      attempt.hold?.clock ?? (mayWait ? this.#watcher.storageClock(attempt.context) : undefined);
     const clock = storageClock ?? this.#ports.clock;
     const ports = { agents: this.#ports.agents, clock };
     const noteDeadline = (withinMs: Millis): void => {
@@ -307,7 +313,6 @@ export class Executor {
           storageClock,
           isHeld: () => attempt.hold?.isFrozen === true,
           awaitsAddresses: () => this.#awaitsAddresses(attempt),
-          isDiskFenced: attempt.isDiskFenced,
           progress: this.#progress(attempt, (withinMs) => {
             noteDeadline(withinMs);
             renew(withinMs);
@@ -326,7 +331,19 @@ export class Executor {
     return ownedIn(this.#ports.node, context)?.run.awaitsAddresses(definition.name) ?? false;
   }
 
-  #holdOf({ definition, context, abort }: Attempt): StartHold {
+  #isProcess({ definition, context }: Attempt): boolean {
+    const agent = this.#ports.agents.get(definition.type);
+    return freezesProcesses(agent?.freezeSteps?.(definition, context) ?? []);
+  }
+
+  #afterFreeze(attempt: Attempt): Pick<ActionEnd, 'staysActive'> {
+    const staysActive = classOf(attempt.definition) === 'application' && !this.#isProcess(attempt);
+    return staysActive ? { staysActive } : {};
+  }
+
+  #holdOf(attempt: Attempt): StartHold {
+    const { definition, context, abort, stopClock } = attempt;
+    const subject = { group: context.group, epoch: context.epoch, resource: definition.name };
     const { clock, agents } = this.#ports;
     const call = (verb: 'suspend' | 'resume') =>
       callAgent(this.#ports, {
@@ -334,16 +351,20 @@ export class Executor {
         timeoutMs: HOLD_TIMEOUT_MS,
         outer: abort.signal,
         work: async (agent, signal) =>
-          signal.aborted
-            ? OK
-            : await agent[verb](definition, { ...context, isDiskFenced: true, signal }),
+          signal.aborted ? OK : await agent[verb](definition, { ...context, signal }),
         late: failed('ACTION_TIMED_OUT', `${verb} took longer than ${HOLD_TIMEOUT_MS} ms`),
       });
     return new StartHold({
       clock,
-      startClock: this.#watcher.storageClock(context) ?? clock,
-      canFreeze: () => agents.get(definition.type)?.suspendsStart?.(definition, context) === true,
+      startClock: stopClock ?? this.#watcher.storageClock(context) ?? clock,
+      canFreeze: () =>
+        agents.get(definition.type)?.suspendsStart?.(definition, context) === true ||
+        (attempt.verb === 'stop' && this.#isProcess(attempt)),
       call,
+      frozen: () => {
+        if (attempt.mustFreeze)
+          this.#ports.post({ kind: 'action-frozen', ...subject, ...this.#afterFreeze(attempt) });
+      },
       failed: ({ detail }) => abort.abort(new HoldfastError('ACTION_INTERRUPTED', { detail })),
     });
   }

@@ -17,10 +17,10 @@ import type { LeaseEnd } from '../../lease/node-lease.ts';
 import type { GroupId, NodeId } from '../../lib/ids.ts';
 import { parseJson } from '../../lib/json.ts';
 import { valuesAt } from '../../lib/map.ts';
-import type { Teardown } from '../../linux/teardown.ts';
+import { freezesProcesses, type Teardown } from '../../linux/teardown.ts';
 import { classOf } from '../../resources/manifests.ts';
 import { STOP_WITHIN_MS } from '../../resources/run/supervisor.ts';
-import type { GroupContext, GuardianOutput } from '../effects.ts';
+import type { FreezeScope, GroupContext, GuardianOutput } from '../effects.ts';
 import type { OfKind, Ownership } from '../events.ts';
 import { type Handover, handoverSchema } from '../owner/handover.ts';
 import { LONGEST_LAPSE_MS } from '../owner/lapse-rule.ts';
@@ -44,8 +44,8 @@ type Guarded = OfKind<GuardianOutput, 'guard'> & {
   sentTeardown: string | null;
   /** `writtenSchema` as JSON. */
   handover: string | null;
-  /** Whether the guardian freezes the group at the end of its lease. An inherited group has its own `freeze`. */
-  freezes: boolean;
+  /** Null: the guardian tears the group down at the end of its lease. An inherited group has its own `freeze`. */
+  freezes: FreezeScope | null;
   /** The resources that the handover calls down. They need no freeze. */
   idle: readonly string[];
 };
@@ -177,7 +177,7 @@ export class GuardianLink {
     const { publishTo } = inherited ?? output;
     const { serveUntilMs, downByMs } = inherited ?? UNLEASED;
     const end = { serveUntilMs, downByMs };
-    const fresh = { grace: {}, sentTeardown: null, freezes: false, idle: [] };
+    const fresh = { grace: {}, sentTeardown: null, freezes: null, idle: [] };
     const guarded = { ...output, publishTo, secret, handover, end, ...fresh };
     this.#guarded.set(group, guarded);
     this.#sendList(guarded);
@@ -219,7 +219,7 @@ export class GuardianLink {
       case 'handover':
         this.#forgetInherited(output.group);
         guarded.handover = output.handover && this.#write(output.handover, guarded.context);
-        guarded.freezes = output.freezes === true;
+        guarded.freezes = output.freezes ?? null;
         guarded.idle = output.handover?.idle ?? [];
         this.#sendList(guarded);
         return;
@@ -303,7 +303,7 @@ export class GuardianLink {
     );
   }
 
-  #freeze({ context, idle }: Guarded): Freeze | undefined {
+  #freeze({ context, idle, freezes }: Guarded): Freeze | undefined {
     const lists = criticalIn(context.resources)
       .filter((resource) => isApplication(resource) && !idle.includes(resource.name))
       .map(
@@ -311,6 +311,8 @@ export class GuardianLink {
           this.#ports.agents.get(resource.type)?.freezeSteps?.(resource, context) ?? null,
       );
     if (lists.includes(null)) return undefined;
+    if (freezes === 'completely' && !lists.every((steps) => freezesProcesses(steps ?? [])))
+      return undefined;
     return { steps: lists.flatMap((steps) => steps ?? []), forMs: LONGEST_LAPSE_MS };
   }
 

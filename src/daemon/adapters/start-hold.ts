@@ -1,6 +1,7 @@
 /**
  * Freezes the start of an application while the lease has lapsed, so that a short outage does not end a long recovery.
  * The timeout of the start is paused meanwhile. A start that its agent cannot freeze gets no such time.
+ * A stop that must not run without a lease is held in the same way.
  *
  * A start may launch a process at any moment, also into a new cgroup. So the freeze is repeated.
  */
@@ -19,6 +20,8 @@ export type StartHoldOptions = {
   /** It may become true in the course of the start. */
   readonly canFreeze: () => boolean;
   readonly call: (verb: 'suspend' | 'resume') => Promise<Outcome>;
+  /** Called once for each hold, when the freeze has succeeded. */
+  readonly frozen: () => void;
   /** The start could not be frozen or thawed, and must end. */
   readonly failed: (outcome: Outcome) => void;
 };
@@ -28,6 +31,7 @@ export class StartHold {
   readonly clock: StorageClock;
   readonly #options: StartHoldOptions;
   #isHeld = false;
+  #isAnnounced = false;
   #isOver = false;
   /** Null: the start runs, and no call is under way. */
   #following: Promise<void> | null = null;
@@ -44,6 +48,7 @@ export class StartHold {
 
   set(isHeld: boolean): void {
     this.#isHeld = isHeld;
+    this.#isAnnounced = false;
     this.clock.note('lease', this.isFrozen);
     if (isHeld && !this.#isOver) this.#following ??= this.#follow();
   }
@@ -54,11 +59,18 @@ export class StartHold {
     await this.#following;
   }
 
+  /** After a stop that has succeeded, a thaw runs nothing. It lets the agent forget the freeze. */
+  async endWithThaw(): Promise<void> {
+    const wasFrozen = this.#following !== null;
+    await this.end();
+    if (wasFrozen) await this.#call('resume');
+  }
+
   async #follow(): Promise<void> {
     do {
       while (this.#isHeld && !this.#isOver) {
         this.clock.note('lease', this.isFrozen);
-        await this.#call('suspend');
+        if (await this.#call('suspend')) this.#announce();
         await this.#options.clock.after(FREEZE_EVERY_MS);
       }
       if (!this.#isHeld) await this.#call('resume');
@@ -66,11 +78,19 @@ export class StartHold {
     this.#following = null;
   }
 
-  async #call(verb: 'suspend' | 'resume'): Promise<void> {
-    if (!this.#options.canFreeze()) return;
+  #announce(): void {
+    if (!this.#isHeld || this.#isAnnounced) return;
+    this.#isAnnounced = true;
+    this.#options.frozen();
+  }
+
+  /** Whether the agent has done it. */
+  async #call(verb: 'suspend' | 'resume'): Promise<boolean> {
+    if (!this.#options.canFreeze()) return false;
     const outcome = await this.#options.call(verb);
-    if (outcome.status === 0) return;
+    if (outcome.status === 0) return true;
     this.#isOver = true;
     this.#options.failed(outcome);
+    return false;
   }
 }

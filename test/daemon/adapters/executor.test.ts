@@ -16,6 +16,7 @@ function anExecutor(
   const clock = new VirtualClock();
   const did: string[] = [];
   const ends: (readonly [ActionVerb, ActionEnd])[] = [];
+  const frozen: object[] = [];
   const say = (verb: ActionVerb) => async () => {
     did.push(verb);
     return OK;
@@ -41,12 +42,15 @@ function anExecutor(
         replica: { state: { ...emptyState, groups: { g: { epoch: 5 } as GroupState } } },
         groups: { owned: () => undefined },
       }),
-      post: (event) => event.kind === 'action-done' && ends.push([event.verb, event.end]),
+      post: (event) => {
+        if (event.kind === 'action-done') ends.push([event.verb, event.end]);
+        if (event.kind === 'action-frozen') frozen.push(event);
+      },
     },
     { storageClock: () => (hasStorage ? clock : undefined) },
   );
   const perform = (verb: ActionVerb, epoch = 5): void => executor.perform(action(verb, epoch));
-  return { clock, did, ends, executor, perform };
+  return { clock, did, ends, executor, frozen, perform };
 }
 
 function action(verb: ActionVerb, epoch: number): Action {
@@ -382,4 +386,57 @@ it('the timeout of a stop stands still while the stop is held, and nothing is fr
   hold(false);
   await clock.advance(5_000);
   expect(ends).toMatchObject([['stop', { code: 'ACTION_TIMED_OUT' }]]);
+});
+
+describe('an action that must freeze', () => {
+  const HOLD = { kind: 'hold-action', group: 'g', resource: 'it' } as const;
+  const FROZEN = { kind: 'action-frozen', group: 'g', epoch: 5, resource: 'it' };
+  const freezeSteps = () => [{ kind: 'freeze-cgroup', path: 'it' } as const];
+
+  /** The action ends when the test says so. */
+  async function held(verb: 'start' | 'stop', change: Partial<ResourceAgent>) {
+    const end = Promise.withResolvers<typeof OK>();
+    const bench = anExecutor(() => ({ [verb]: () => end.promise, ...change }));
+    bench.perform(verb);
+    bench.executor.holdAction({ ...HOLD, isHeld: true, mustFreeze: true });
+    await bench.clock.advance(500);
+    return { ...bench, end };
+  }
+
+  it.each([
+    ['stop', 'is a process', { freezeSteps }, [FROZEN]],
+    ['start', 'is no process', { suspendsStart: () => true }, [{ ...FROZEN, staysActive: true }]],
+    ['start', 'its agent cannot freeze yet', { freezeSteps }, []],
+    ['stop', 'its agent cannot freeze', {}, []],
+  ] as const)('the run hears the truth about the %s of what %s', async (verb, _, agent, told) => {
+    expect((await held(verb, agent)).frozen).toEqual(told);
+  });
+
+  it('a frozen stop outlasts its timeout, and is thawed by the release', async () => {
+    const { clock, did, ends, executor } = await held('stop', { freezeSteps });
+    await clock.advance(120_000);
+    executor.holdAction({ ...HOLD, isHeld: false });
+    await clock.advance(100);
+    expect([did.at(-2), did.at(-1), ends]).toEqual(['suspend', 'resume', []]);
+  });
+
+  it.each([
+    ['has succeeded leaves no freeze behind', OK, 'resume'],
+    ['has failed thaws nothing', { ...OK, status: 1 }, 'suspend'],
+  ] as const)('a frozen stop that %s', async (_, outcome, last) => {
+    const { clock, did, end, ends } = await held('stop', { freezeSteps });
+    end.resolve(outcome);
+    await clock.advance(100);
+    expect([did.at(-1), ends.length]).toEqual([last, 1]);
+  });
+
+  it.each([
+    [{ freezeSteps }, undefined],
+    [{ freezeSteps: () => [] }, true],
+  ])('a suspension says whether the resource stays active', async (agent, staysActive) => {
+    const { clock, ends, perform } = anExecutor(() => agent);
+    perform('suspend');
+    await clock.advance(1);
+    expect(ends.map(([, end]) => end.staysActive)).toEqual([staysActive]);
+  });
 });

@@ -102,10 +102,21 @@ const FREEZE = { steps: [{ kind: 'freeze-cgroup', path: 'old' }], forMs: 600_000
 it('the guardian knows how to freeze a group only while its handover says so', () => {
   const { link, guard, lastRegister } = aDaemon(4711, 'old');
   guard(1);
-  link.perform({ kind: 'handover', ...WEB, handover: HANDOVER, freezes: true });
+  link.perform({ kind: 'handover', ...WEB, handover: HANDOVER, freezes: 'behind-fence' });
   expect(lastRegister().freeze).toEqual(FREEZE);
   link.perform({ kind: 'handover', ...WEB, handover: null });
   expect(lastRegister().freeze).toBeUndefined();
+});
+
+it.each([
+  ['behind-fence', true],
+  ['completely', false],
+] as const)('whether the guardian freezes %s what is no process: %s', (freezes, expected) => {
+  const { agent, link, guard, lastRegister } = aDaemon(4711, 'old');
+  agent.freezeSteps = () => [];
+  guard(1);
+  link.perform({ kind: 'handover', ...WEB, handover: HANDOVER, freezes });
+  expect('freeze' in lastRegister()).toBe(expected);
 });
 
 it.each([
@@ -126,7 +137,7 @@ it.each([
 it.each([true, false])('a lapse tells the driver if the freeze is gone: %s', (isGone) => {
   const { agent, link, guard, events } = aDaemon(4711, 'old');
   guard(1);
-  link.perform({ kind: 'handover', ...WEB, handover: HANDOVER, freezes: true });
+  link.perform({ kind: 'handover', ...WEB, handover: HANDOVER, freezes: 'behind-fence' });
   if (isGone) agent.freezeSteps = () => null;
   link.perform({ kind: 'frozen', ...WEB, downByMs: 600_000, awaitsThaw: true });
   expect(events.slice(1)).toEqual(isGone ? [{ kind: 'unfreezable', ...WEB }] : []);
