@@ -50,11 +50,6 @@ export type ActionContext = {
   readonly isLeaseChecked?: () => boolean;
   /** For services. The daemon gives it to `preflight`, `start`, `adopt`, `monitor` and `stop`. */
   readonly dataRecords?: DataRecords | undefined;
-  /**
-   * `suspend` only: the disk fences whatever a process still writes. So the agent need not wait for a process that
-   * waits for the disk, because that process freezes before it runs its own code again.
-   */
-  readonly isDiskFenced?: boolean | undefined;
   readonly signal: AbortSignal;
   /** Moves the deadline of a start or a stop. It has no effect in `kill` and `suspend`. */
   readonly progress?: (progress: Progress) => void;

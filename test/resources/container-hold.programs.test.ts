@@ -21,7 +21,7 @@ it('a renewal thaws the empty control group of a start, and no sealed one', asyn
   const recover = ['sh', '-c', `echo yes > ${begun}; exec sleep 600`];
   const definition = resource('container', { engine: 'containerd', image: 'app:1', recover });
   const agent = new ContainerAgent({ clock, logDirectory: directory, log: () => {} });
-  const context = contextOf({ isDiskFenced: true });
+  const context = contextOf();
   const { cgroup } = placeOf({ ...context, ...definition });
   const interrupt = new AbortController();
   const starting = agent.start(definition, { ...context, signal: interrupt.signal });

@@ -20,7 +20,7 @@ import { instanceOf, OcfAgent } from '../../src/resources/types/ocf/agent.ts';
 import { faultsOf, parseMetaData } from '../../src/resources/types/ocf/meta-data.ts';
 import { OcfProgram } from '../../src/resources/types/ocf/program.ts';
 import { outcomeOfStatus } from '../../src/resources/types/ocf/status.ts';
-import { isAlive } from '../linux/support/alive.ts';
+import { isAlive, isFrozen } from '../linux/support/alive.ts';
 import { requireKernel } from '../linux/support/kernel.ts';
 import { RESOURCE_AGENT_CONTRACT, reset } from '../tools/contract/resource-agent.ts';
 import { OCF_AGENTS } from '../tools/sandbox/needs.ts';
@@ -293,9 +293,7 @@ describe('an OCF agent', () => {
     await agent.start(definition, context);
     const pid = Number(readFileSync(`${state}.pid`, 'utf8'));
     await agent.suspend(definition, context);
-    expect(
-      readFileSync(`/proc/${pid}/wchan`, 'utf8') + readFileSync(`/proc/${pid}/stat`, 'utf8'),
-    ).toMatch(/do_freezer_trap|\) [SD] /);
+    await until(() => isFrozen(pid), { what: 'its process is frozen' });
     expect(await agent.monitor(definition, context)).toMatchObject({ status: 0 });
     await agent.kill(definition, context);
     await until(() => !isAlive(pid), { what: 'it is gone' });

@@ -1,4 +1,5 @@
 /** A shell wrapper ends at SIGTERM, while its child still has work to do. */
+
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,6 +8,7 @@ import { monotonicClock as clock } from '../../src/linux/clock.ts';
 import { textOf } from '../../src/linux/kernel-files.ts';
 import { OK } from '../../src/resources/agent.ts';
 import { ApplicationAgent } from '../../src/resources/types/application/agent.ts';
+import { untilFrozen } from '../linux/support/alive.ts';
 import { requireKernel } from '../linux/support/kernel.ts';
 import { scratch } from '../tools/scratch.ts';
 import { until } from '../tools/until.ts';
@@ -63,7 +65,7 @@ it('the child of a dead main process is frozen with the lease, and thawed', asyn
     .find((teardown) => teardown.kind === 'kill-cgroup');
   const events = () => textOf(`${step?.path}/cgroup.events`);
   expect(await agent.suspend(definition, context)).toEqual(OK);
-  expect(events()).toMatch(/populated 1\s+frozen 1/);
+  await untilFrozen(`${step?.path}`);
   expect(await agent.resume(definition, context)).toEqual(OK);
   expect(events()).toMatch(/populated 1\s+frozen 0/);
 });

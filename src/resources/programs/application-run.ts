@@ -11,7 +11,7 @@ import { lastOutputText } from '../../lib/last-output.ts';
 import { hideValues } from '../../lib/secrets.ts';
 import { abortable, withDeadline } from '../../linux/deadline.ts';
 import {
-  freezeCgroup,
+  askToFreeze,
   isMember,
   isPopulated,
   killCgroup,
@@ -31,9 +31,10 @@ import { prepareLog, tailOf } from '../../linux/process/program-log.ts';
 import { commandEnvironment } from '../../linux/process/run.ts';
 import type { ActionContext } from '../agent.ts';
 import { lastMessage, OUTPUT_BYTES, withoutEscapes } from './own-messages.ts';
+import { untilReleased } from './readiness.ts';
 
 type Command = readonly string[];
-type Caller = Pick<ActionContext, 'signal' | 'storageClock'>;
+type Caller = Pick<ActionContext, 'signal' | 'storageClock' | 'isHeld'>;
 
 export type Surroundings = {
   readonly clock: Clock;
@@ -211,6 +212,8 @@ export class ApplicationRun {
   /** Runs a command and returns its status. Kills it at the deadline. */
   async perform(argv: Command, timeoutMs: Millis, caller: Caller): Promise<CommandEnd> {
     const { signal, storageClock: clock = this.surroundings.clock } = caller;
+    // An empty cgroup is not frozen, so the command would run for a moment without a lease.
+    if (caller.isHeld?.()) await untilReleased(this.surroundings.clock, caller);
     // The launch itself may hang on a dead disk, so the deadline covers it too.
     const launching = this.#launch(argv, signal);
     const done = launching.then(async (process) => {
@@ -262,19 +265,10 @@ export class ApplicationRun {
     else this.signal(name);
   }
 
-  async freeze({
-    signal,
-    isDiskFenced,
-  }: Pick<ActionContext, 'signal' | 'isDiskFenced'>): Promise<void> {
-    const { cgroup, clock } = this.surroundings;
+  freeze(): void {
+    const { cgroup } = this.surroundings;
     if (cgroup === null) this.signal('SIGSTOP');
-    else
-      await freezeCgroup(cgroup, {
-        clock,
-        timeoutMs: FREEZE_TIMEOUT_MS,
-        signal,
-        isAskEnough: isDiskFenced,
-      });
+    else askToFreeze(cgroup);
     this.suspended = true;
   }
 

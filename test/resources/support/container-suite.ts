@@ -1,4 +1,5 @@
 /** The tests of a container on one real engine: its scenarios, and the contract of all agents. */
+
 import { type ChildProcess, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -14,6 +15,7 @@ import { startLongLived } from '../../../src/linux/process/long-lived.ts';
 import type { Outcome } from '../../../src/resources/agent.ts';
 import { ContainerAgent } from '../../../src/resources/types/container/agent.ts';
 import { placeOf } from '../../../src/resources/types/container/place.ts';
+import { untilFrozen } from '../../linux/support/alive.ts';
 import { requireKernel } from '../../linux/support/kernel.ts';
 import { RESOURCE_AGENT_CONTRACT } from '../../tools/contract/resource-agent.ts';
 import { ENGINES } from '../../tools/sandbox/needs.ts';
@@ -109,7 +111,7 @@ export async function describeContainer(
         );
         expect(textOf(path('told')).trim()).toBe('good day, a=b c, failover');
         await agent.suspend(app(), context);
-        expect(textOf(join(cgroup, 'cgroup.events'))).toMatch(/populated 1\nfrozen 1/);
+        await untilFrozen(cgroup);
         expect(await agent.stop(app(), context)).toEqual({ status: 0, code: null, detail: '' });
         expect(textOf(path('end'))).toContain('clean');
       });

@@ -1,4 +1,5 @@
 /** The clauses of `systemd-runner.ts` in which an operator or a package acts on a unit, or on systemd. */
+
 import { deepEqual, equal, match, notEqual } from 'node:assert/strict';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +8,7 @@ import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { textOf } from '../../../src/linux/kernel-files.ts';
 import { OK, type Outcome } from '../../../src/resources/agent.ts';
 import type { SystemdAgent } from '../../../src/resources/types/systemd/agent.ts';
-import { isAlive } from '../../linux/support/alive.ts';
+import { isAlive, untilFrozen } from '../../linux/support/alive.ts';
 import { contextOf, resource } from '../../resources/support/definitions.ts';
 import { must, works } from '../../resources/support/shell.ts';
 import { BRIEF_MS, stalledClock } from '../../resources/support/stalled-clock.ts';
@@ -166,7 +167,7 @@ export async function otherHands(stage: Stage): Promise<void> {
     equal(agent.suspendsStart(db, context), false);
     await until(() => agent.suspendsStart(db, context), { what: 'the unit runs' });
     deepEqual(await agent.suspend(db, context), OK);
-    match(textOf(`/sys/fs/cgroup${show('ControlGroup')}/cgroup.events`), /frozen 1/);
+    await untilFrozen(`/sys/fs/cgroup${show('ControlGroup')}`);
     deepEqual(await agent.resume(db, context), OK);
     rmSync(file('cold'));
     deepEqual([(await starting).status, agent.suspendsStart(db, context)], [0, false]);
@@ -213,7 +214,7 @@ export async function otherHands(stage: Stage): Promise<void> {
     systemctl('restart', 'db');
     await tells('start stop start');
     equal((await agent.suspend(db, context)).status, 0);
-    match(textOf(`/sys/fs/cgroup${show('ControlGroup')}/cgroup.events`), /frozen 1/);
+    await untilFrozen(`/sys/fs/cgroup${show('ControlGroup')}`);
     await agent.resume(db, context);
     systemctl('stop', 'db');
     equal((await agent.suspend(db, context)).status, 0);

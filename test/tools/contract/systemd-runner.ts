@@ -108,8 +108,7 @@ must(...systemctl, 'enable', 'enabled.service');
 
 const runtimeDirectory = '/run/user/systemd/user';
 // A unit that was started a moment ago may still be read from a busy disk.
-const newAgent = () =>
-  new SystemdAgent({ clock, systemctl, runtimeDirectory, freezeTimeoutMs: 10_000 });
+const newAgent = () => new SystemdAgent({ clock, systemctl, runtimeDirectory });
 const agent = newAgent();
 const filter = new PacketFilter({ clusterId: 'systemd', clock });
 const context = contextOf({ clean: false });

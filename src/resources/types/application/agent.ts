@@ -231,6 +231,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     const untilMs = clock.now() + stopTimeoutMs;
     action.progress?.({ withinMs: stopTimeoutMs + WIND_UP_MS });
     run.stopping = true;
+    if (action.isHeld?.()) await untilReleased(this.#options.clock, action);
     // A program cannot obey while it is frozen, or stopped by a signal.
     if (run.suspended) await run.thaw(signal);
     run.signal('SIGCONT');
@@ -273,9 +274,8 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
 
   protected override async onSuspend(action: ApplicationAction): Promise<Outcome> {
     const run = this.#running.get(keyOf(action));
-    // A process may still be taken into the empty cgroup.
-    if (run?.hasProcesses === true || (run?.hasEnded === true && run.hasCgroup))
-      await run.freeze(action);
+    // A process may still be launched or taken into the empty cgroup.
+    if (run?.hasProcesses === true || run?.hasCgroup === true) run.freeze();
     return OK;
   }
 

@@ -19,8 +19,8 @@ import { ignoring } from '../../../linux/host/path-walk.ts';
 import { pin } from '../../../linux/host/trusted-path.ts';
 import { textOf } from '../../../linux/kernel-files.ts';
 import {
+  askToFreeze,
   createCgroup,
-  freezeCgroup,
   isPopulated,
   processesBelow,
   sealCgroup,
@@ -145,9 +145,7 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   }
 
   protected override async onSuspend(action: ContainerAction): Promise<Outcome> {
-    const { cgroup } = placeOf(action);
-    if (isPopulated(cgroup) !== null)
-      await freezeCgroup(cgroup, { ...this.#bound(action), isAskEnough: action.isDiskFenced });
+    askToFreeze(placeOf(action).cgroup);
     return await this.#clients.suspend(this.#client(action), action);
   }
 

@@ -193,7 +193,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     const cgroup = this.#homes.made(action);
     if (cgroup === null || isPopulated(cgroup) !== true) return OK;
     this.#suspended.add(keyOf(action));
-    await this.#run(action, {}).freeze(action);
+    this.#run(action, {}).freeze();
     return OK;
   }
 

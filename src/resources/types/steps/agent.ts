@@ -95,7 +95,7 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
   }
 
   protected override async onSuspend(action: StepsAction): Promise<Outcome> {
-    if (this.#runs.has(keyOf(action))) await (await this.#open(action)).freeze(action);
+    if (this.#runs.has(keyOf(action))) (await this.#open(action)).freeze();
     return OK;
   }
 

@@ -22,7 +22,7 @@ import { abortable, pollUntil } from '../../../linux/deadline.ts';
 import { watchUnit } from '../../../linux/host/unit-events.ts';
 import { mounts } from '../../../linux/mounts.ts';
 import {
-  freezeCgroup,
+  askToFreeze,
   isPopulated,
   signalCgroup,
   thawCgroup,
@@ -55,14 +55,12 @@ export type SystemdOptions = {
   readonly busctl?: readonly string[];
   /** Where drop-ins live until the next boot. */
   readonly runtimeDirectory?: string;
-  /** A process that waits for a disk freezes only after that wait. */
-  readonly freezeTimeoutMs?: Millis;
 };
 
 /** While the daemon stops, an ordinary stop of the unit waits for the daemon's end. */
 const OUT_OF_TURN = '--job-mode=ignore-dependencies';
 const ASK_EVERY_MS: Millis = 50;
-const FREEZE_TIMEOUT_MS: Millis = 500;
+const THAW_TIMEOUT_MS: Millis = 500;
 /** The shares of the monitor's timeout for the question to systemd, and for that question and the probe together. */
 const STATE_PART = 0.4;
 const PART = 0.9;
@@ -81,7 +79,6 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
   readonly #dropIns: DropIns;
   readonly #busctl: readonly string[];
   readonly #runtime: string;
-  readonly #freezeTimeoutMs: Millis;
   /** The cgroup of each unit that this daemon started. Each invocation of a unit has the same path. */
   readonly #cgroups = new Map<string, string>();
   /** For each unit, the last invocation that has answered its probe. */
@@ -91,14 +88,13 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
   readonly #strayStops = new Map<string, Promise<Outcome>>();
   readonly #spells = new BusySpells();
 
-  constructor({ clock, systemctl, busctl, runtimeDirectory, freezeTimeoutMs }: SystemdOptions) {
+  constructor({ clock, systemctl, busctl, runtimeDirectory }: SystemdOptions) {
     super();
     this.#clock = clock;
     this.#systemctl = new Systemctl(systemctl ?? ['systemctl'], clock);
     this.#busctl = busctl ?? ['busctl'];
     this.#runtime = runtimeDirectory ?? '/run/systemd/system';
     this.#dropIns = new DropIns(this.#runtime);
-    this.#freezeTimeoutMs = freezeTimeoutMs ?? FREEZE_TIMEOUT_MS;
   }
 
   readonly stopStray = this.verb((action) => this.#stopStray(action));
@@ -373,18 +369,19 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
   protected override async onSuspend(action: UnitAction): Promise<Outcome> {
     const cgroup = this.#cgroups.get(unitOf(action));
     this.#keepStartAlive(action);
-    await this.#changeCgroup(action, freezeCgroup);
+    if (cgroup !== undefined) askToFreeze(cgroup);
     // A restart makes a new cgroup, which is not frozen. So no start may follow.
     await this.#dropIns.barStarts(unitOf(action));
     // A oneshot unit has no cgroup after its start.
     if (cgroup === undefined) return OK;
     // systemd may have begun a start a moment ago. When it answers, it has made that cgroup.
     if (isPopulated(cgroup) !== true) await this.#systemctl.state(action);
-    return await this.#changeCgroup(action, freezeCgroup);
+    askToFreeze(cgroup);
+    return OK;
   }
 
   protected override async onResume(action: UnitAction): Promise<Outcome> {
-    await this.#changeCgroup(action, thawCgroup);
+    await this.#thaw(action);
     await this.#dropIns.allowStarts(unitOf(action));
     return OK;
   }
@@ -529,16 +526,14 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
     await this.#systemctl.ask(['reset-failed', unit], action, timeoutMs);
   }
 
-  async #changeCgroup(action: UnitAction, change: typeof freezeCgroup): Promise<Outcome> {
+  async #thaw(action: UnitAction): Promise<void> {
     const cgroup = this.#cgroups.get(unitOf(action));
-    const { signal, isDiskFenced: isAskEnough } = action;
-    const bound = { clock: this.#clock, timeoutMs: this.#freezeTimeoutMs, signal, isAskEnough };
-    if (cgroup === undefined || isPopulated(cgroup) === null) return OK;
-    await change(cgroup, bound).catch((error: unknown) => {
+    const bound = { clock: this.#clock, timeoutMs: THAW_TIMEOUT_MS, signal: action.signal };
+    if (cgroup === undefined || isPopulated(cgroup) === null) return;
+    await thawCgroup(cgroup, bound).catch((error: unknown) => {
       // systemd removes the cgroup at the end of a stop.
       if (isPopulated(cgroup) !== null) throw error;
     });
-    return OK;
   }
 
   #remember(unit: string, cgroup: string | null): void {
