@@ -84,6 +84,29 @@ export const NEEDLESS_HARM: readonly Mutant[] = [
     },
   },
   {
+    name: 'waiting-group-dies-after-two-leases',
+    file: 'src/daemon/owner/lapse-rule.ts',
+    find: "longestGrace: hasOwnDisk ? 'long' : 'short',",
+    replace: "longestGrace: isDiskFenced ? 'long' : 'short',",
+    breaks:
+      'Only a successor kills a group that is frozen completely, also under `wait-for-lease`.',
+    caughtBy: {
+      file: 'test/tools/simulation/hiccups.wide.test.ts',
+      test: 'waiting in blinks, seed 4',
+    },
+  },
+  {
+    name: 'frozen-action-is-not-silent',
+    file: 'src/resources/run/action.ts',
+    find: 'this.own.isHeldFrozen = true;',
+    replace: '',
+    breaks: 'A start or a stop that is frozen waits for the renewal.',
+    caughtBy: {
+      file: 'test/tools/simulation/hiccups.wide.test.ts',
+      test: 'waiting in restarts',
+    },
+  },
+  {
     name: 'restart-kills',
     file: 'src/resources/run/group-run.ts',
     find: 'if (!isVisible(slot) && isVisible(user)) user.action.force();',

@@ -143,7 +143,6 @@ export type AgentOptions = {
 const STOP_MS = 2;
 const UNSTOPPABLE = failed('STOP_FAILED', 'fate says no');
 const REMOVAL_MS = 20;
-const FREEZE_TIMEOUT_MS = 500;
 const STUBBORN_MS = 9_000;
 const FOREVER_MS = 3_600_000;
 /** How often a probe that waits for the storage looks again. */
@@ -466,32 +465,28 @@ export class ApplicationAgent extends SimulatedAgent {
     const takesMs = hangs ? FOREVER_MS : stopShare * definition.stopTimeoutMs;
     if (takesMs > 0 && this.look(definition, context) === OK)
       await clock.after(takesMs, context.signal);
+    // A frozen process does not end.
+    while (context.isHeld?.()) await clock.after(WAIT_MS / 10, context.signal);
     return await super.stop(definition, context);
   }
 
-  /** The kernel confirms a freeze only when no process waits for its disk any more. */
-  override async suspend(
-    { name }: ResourceDefinition,
-    { group, signal, isDiskFenced }: ActionContext,
-  ) {
+  override async suspend({ name }: ResourceDefinition, { group, signal }: ActionContext) {
     const { clock, kernel } = this.options;
     await clock.after(1, signal);
     const application = kernel.applications.get(`${group}/${name}`);
     application?.freeze();
     if (application?.isAlive !== true) this.frozenStarts.add(`${group}/${name}`);
-    const untilMs = clock.now() + FREEZE_TIMEOUT_MS;
-    while (!isDiskFenced && application?.waitsForDisk && this.options.isStoragePaused()) {
-      if (clock.now() >= untilMs) return failed('CGROUP_FAILED', 'it waits for its disk');
-      await clock.after(WAIT_MS / 10, signal);
-    }
     return OK;
   }
 
   override async resume({ name }: ResourceDefinition, context: ActionContext) {
     await this.options.clock.after(1, context.signal);
-    this.acts('resume-application', context);
-    this.frozenStarts.delete(`${context.group}/${name}`);
-    this.options.kernel.applications.get(`${context.group}/${name}`)?.thaw();
+    const key = `${context.group}/${name}`;
+    const application = this.options.kernel.applications.get(key);
+    // After a stop, a thaw finds nothing to run.
+    if (this.frozenStarts.delete(key) || application?.isAlive)
+      this.acts('resume-application', context);
+    application?.thaw();
     this.options.shown(context.group);
     return OK;
   }

@@ -24,6 +24,8 @@ const MUTANTS: readonly (readonly [string, RegExp, ScenarioName])[] = [
   ['pause-of-the-array-expels', /no needless move/, 'paused arrays'],
   ['probes-count-in-a-stall', /no needless (kill|restart)/, 'paused arrays'],
   ['restart-kills', /no needless kill/, 'slow restarts'],
+  ['waiting-group-dies-after-two-leases', /no needless kill/, 'waiting in blinks'],
+  ['frozen-action-is-not-silent', /no needless kill/, 'waiting in restarts'],
   ['stall-is-not-told', /liveness/, 'silent storage'],
   ['owner-without-lease-keeps-its-group', /liveness/, 'heirs without a lease'],
   ['no-back-off', /few epochs/, 'failing starts'],

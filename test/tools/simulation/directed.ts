@@ -444,6 +444,13 @@ export const daemonlessBlackouts = (seed: number): readonly Strike[] => [
   strike(3_000, 'blackout-without-daemon', 25_000, { aim: 'owner', amount: (seed * 97) % 800 }),
 ];
 
+/** One fault of `faults/switches.ts`. The seed chooses its length. */
+export const switchOutages =
+  (fault: FaultName) =>
+  (seed: number): readonly Strike[] => [
+    strike(3_000 + ((seed * 97) % 1_000), fault, 70_000, { aim: 'owner', amount: seed }),
+  ];
+
 /** A full copy is interrupted twice, each time at about the moment of a checkpoint. */
 export function interruptedCopies(seed: number): readonly Strike[] {
   const faults = [

@@ -21,6 +21,7 @@ import { pulseFaults, stalledStreams } from './faults/pulse.ts';
 import { resourceFaults, stubbornStart } from './faults/resources.ts';
 import { serviceDataFaults } from './faults/service-data.ts';
 import { quirkFaults, storageFaults } from './faults/storage.ts';
+import { switchFaults } from './faults/switches.ts';
 import { volumeFaults } from './faults/volumes.ts';
 import { witnessFaults } from './faults/witness.ts';
 import type { Machine } from './machine.ts';
@@ -67,6 +68,7 @@ export const DIRECTED_FAULTS: readonly Fault[] = [
   ...clientNetworkFaults,
   flappingBlackout,
   daemonlessBlackout,
+  ...switchFaults,
 ];
 
 export const FAULTS: readonly Fault[] = [

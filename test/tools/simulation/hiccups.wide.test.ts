@@ -24,7 +24,30 @@ describe('hiccups', () => {
   it('do no harm if the daemon hangs in a blackout', async () => {
     await expectGuaranteesKept(scenarioScript('daemonless blackouts', 9));
   });
+
+  it.each([
+    ['waiting in blinks', 1],
+    ['waiting in blinks', 4],
+    ['waiting in restarts', 4],
+    ['waiting in restarts', 9],
+    ['waiting without a daemon', 9],
+  ] as const)('do no harm under `wait-for-lease`: %s, seed %i', async (name, seed) => {
+    await expectGuaranteesKept(scenarioScript(name, seed));
+  });
 });
+
+it.each([
+  ['stop', 4],
+  ['start', 9],
+])(
+  'under `wait-for-lease`, a %s that is cut off never runs beside the successor',
+  async (_, seed) => {
+    const { failovers } = await expectGuaranteesKept(
+      scenarioScript('waiting for a successor', seed),
+    );
+    expect(failovers).toBeGreaterThan(0);
+  },
+);
 
 it.each([
   ['is not let in', 1, 'APPLICATION_DEGRADED'],

@@ -1,5 +1,6 @@
 /** Scripts drawn from few faults, or directed at one rule, so that what is rare among all comes often. */
 
+import { DEFAULT_POLICY } from '../../../src/cluster/policy.ts';
 import {
   cutFromLeader,
   daemonlessBlackouts,
@@ -43,6 +44,7 @@ import {
   stoppedRestarts,
   stubbornStarts,
   survivingKey,
+  switchOutages,
   temptingAnswers,
   twinOwners,
   unawareExtensions,
@@ -56,6 +58,10 @@ import { VOLUME_STRIKES } from './volume/directed.ts';
 /** `strikes`: instead of those that are drawn. */
 type Scenario = Omit<ScriptOptions, 'seed'> & {
   readonly strikes?: (seed: number) => readonly Strike[];
+  /** Each group has `wait-for-lease`. */
+  readonly waitsForLease?: true;
+  /** A kill or a failover is allowed, although the settings are those of the family `hiccups`. */
+  readonly isHarmful?: true;
 } & Pick<Setting, 'tcp'> &
   Partial<Pick<Script, 'maintained' | 'unnoticed' | 'moves' | 'asks' | 'quorum'>>;
 
@@ -65,6 +71,7 @@ const directed = { nodes: 3, groups: 1, safetyMs: 13_000, thinkMs: 15, powerFenc
 
 const pulsed = { ...directed, pulse: true, leaseMs: 6_000 } as const;
 const slow = { family: 'hiccups', groups: 1 } as const;
+const waiting = { ...slow, nodes: 3, safetyMs: 40_000, waitsForLease: true } as const;
 
 const SCENARIOS = {
   /** Everything, as `npm run sim` draws it. */
@@ -103,6 +110,20 @@ const SCENARIOS = {
     safetyMs: 40_000,
     strikes: daemonlessBlackouts,
   },
+  'waiting in blinks': { ...waiting, strikes: switchOutages('switch-outage') },
+  'waiting in restarts': {
+    ...waiting,
+    safetyMs: 80_000,
+    strikes: switchOutages('switch-outage-in-restart'),
+  },
+  'waiting without a daemon': { ...waiting, comebackMs: 100, strikes: daemonlessBlackouts },
+  'waiting for a successor': {
+    ...waiting,
+    safetyMs: 80_000,
+    isHarmful: true,
+    strikes: switchOutages('port-outage-in-restart'),
+  },
+  'waiting in bad weather': { waitsForLease: true },
   'slow restarts': { ...slow, safetyMs: 30_000, strikes: slowRestarts },
   /** The times are the bounds for the move: `disk-timeout`, or two restarts in place, and the stops that hang. */
   'silent storage': { ...slow, safetyMs: 75_000, moves: true, strikes: silentStorage },
@@ -482,16 +503,24 @@ export function scenarioScript(name: ScenarioName, seed: number): Script {
     moves,
     asks,
     tcp,
+    waitsForLease,
+    isHarmful,
     ...drawn
   }: Scenario = SCENARIOS[name];
   const whole = scriptOf({ ...(strikes && { pulse: false }), ...drawn, seed });
+  const groups = whole.setting.groups.map((group) =>
+    waitsForLease
+      ? { ...group, policy: { ...(group.policy ?? DEFAULT_POLICY), waitsForLease } }
+      : group,
+  );
   const script = {
     ...whole,
     quorum: drawn.quorum ?? whole.quorum,
     maintained,
     unnoticed,
     ...(asks && { asks }),
-    ...(tcp && { setting: { ...whole.setting, tcp } }),
+    setting: { ...whole.setting, groups, ...(tcp && { tcp }) },
+    ...(isHarmful && { harmless: false }),
     ...(moves && { moves, harmless: false }),
   };
   return strikes === undefined ? script : { ...script, strikes: strikes(seed) };

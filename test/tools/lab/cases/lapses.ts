@@ -6,20 +6,20 @@ import { daemonPid } from '../daemon-process.ts';
 import type { Fault } from '../faults/fault.ts';
 import { blackout } from '../faults/machine.ts';
 import { partition, switchOutage } from '../faults/network.ts';
-import { restart, stop } from '../faults/operator.ts';
+import { move, restart, stop } from '../faults/operator.ts';
 import { applicationKill, daemonHang, daemonKill } from '../faults/process.ts';
 import { storagePause } from '../faults/storage.ts';
 import { PUBLIC, tapOf } from '../kernel/network.ts';
 import type { Round } from '../loop/round.ts';
 import type { Site } from '../loop/site.ts';
 import { nfs } from '../workloads/file-services.ts';
-import { ledger } from '../workloads/ledger.ts';
+import { ledger, ledgerBeside } from '../workloads/ledger.ts';
 import type { Case } from './case.ts';
 import { WITH_POSTGRESQL } from './hiccups.ts';
 import { GUESTS, NATIVE } from './sites.ts';
 import { answered, groupWhen, hiccup, said, servedElsewhere } from './steps.ts';
 
-/** A drawn round may have groups with the stricter rule, so the fault itself promises less. */
+/** A drawn round may have groups with the short grace, so the fault itself promises less. */
 export const bearable = (fault: Fault): Fault => ({ ...fault, bearableMs: () => LONGEST_LAPSE_MS });
 
 const outage =
@@ -235,16 +235,49 @@ const WITH_OCF: Case['site'] = {
   ...NATIVE,
   workloads: [
     {
-      ...ledger,
+      ...ledgerBeside({ name: 'worker', type: 'ocf', agent: 'worker' }),
       afterBoot: INSTALL_WORKER_AGENT,
-      async define(place) {
-        const group = await ledger.define(place);
-        const worker = { name: 'worker', type: 'ocf', agent: 'worker' };
-        return { ...group, resources: [...group.resources, worker] };
-      },
     },
   ],
 };
+
+const waitingForLease = (site: Case['site']): Case['site'] => ({
+  ...site,
+  workloads: site.workloads.map((workload) => ({
+    ...workload,
+    async define(place) {
+      const group = await workload.define(place);
+      return { ...group, keys: { ...group.keys, 'wait-for-lease': true } };
+    },
+  })),
+});
+
+/** The first blink is longer than a teardown, and the second one longer than two leases. */
+async function blinkTwice(round: Round): Promise<void> {
+  for (const lasts of [1_200, 15_000]) {
+    const reconnect = await round.inject(bearable(switchOutage), round.roles().owner);
+    await pause(lasts);
+    await reconnect();
+    await answered(round);
+  }
+}
+
+/** The stop of a move needs 10 s, and meets an outage of 15 s. */
+async function cutDuringStop(round: Round): Promise<void> {
+  const { owner, standby, epoch } = round.roles();
+  const stops = () => owner.ok('cat /lab/stops');
+  await owner.ok(': > /lab/stops');
+  await round.inject(move, standby);
+  await said(round, owner, /is stopping here$/);
+  const reconnect = await round.inject(bearable(switchOutage), owner);
+  await pause(15_000);
+  round.check('the stop stands still', (await stops()) === '');
+  await reconnect();
+  await servedElsewhere(round, owner, epoch);
+  round.check('the application has finished its stop', (await stops()).includes('clean'));
+}
+
+const WAITING_WITH_SLOW_LEDGER = waitingForLease(WITH_SLOW_LEDGER);
 
 export const LAPSE_CASES: readonly Case[] = [
   {
@@ -342,5 +375,29 @@ export const LAPSE_CASES: readonly Case[] = [
     about: 'the majority is lost in the middle of a slow start',
     site: WITH_SLOW_LEDGER,
     play: cutDuringStart,
+  },
+  {
+    name: 'waiting-switch-blink',
+    about: 'under `wait-for-lease`, the switch of a busy database is gone for 1.2 s and for 15 s',
+    site: waitingForLease(WITH_POSTGRESQL),
+    play: blinkTwice,
+  },
+  {
+    name: 'waiting-blackout-hang',
+    about: 'under `wait-for-lease`, the daemon hangs, and then no node has a majority',
+    site: waitingForLease(WITH_OCF),
+    play: replacedInBlackout(daemonHang),
+  },
+  {
+    name: 'waiting-cut-during-start',
+    about: 'under `wait-for-lease`, the majority is lost in the middle of a slow start',
+    site: WAITING_WITH_SLOW_LEDGER,
+    play: cutDuringStart,
+  },
+  {
+    name: 'waiting-cut-during-stop',
+    about: 'under `wait-for-lease`, the switch fails in the middle of a slow stop',
+    site: WAITING_WITH_SLOW_LEDGER,
+    play: cutDuringStop,
   },
 ];

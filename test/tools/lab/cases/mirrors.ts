@@ -20,7 +20,7 @@ import type { SiteChoice, SiteGroup } from '../loop/site.ts';
 import { holdfastCommand } from '../program.ts';
 import { isReplayed } from '../recording/log-tail.ts';
 import { MIRROR, mirror, stackOnMirror } from '../setups/mirror.ts';
-import { ledger, ledgerWith } from '../workloads/ledger.ts';
+import { ledger, ledgerBeside } from '../workloads/ledger.ts';
 import { type Case, schedule } from './case.ts';
 import { afterWrites } from './services.ts';
 import {
@@ -217,7 +217,7 @@ async function killDaemonInSync(round: Round): Promise<void> {
 /** Otherwise, the guardian only freezes the group on a host that starts a daemon within a lease. */
 const NEVER_FROZEN: SiteChoice = {
   ...ON_A_MIRROR,
-  workloads: [ledgerWith({ 'wait-for-lease': true })],
+  workloads: [ledgerBeside({ type: 'steps', start: ['true'] })],
 };
 
 /**

@@ -353,16 +353,13 @@ describe('no-majority', () => {
 });
 
 describe('needless-harm', () => {
-  it('lets a short outage kill only a group that waits for the lease, and only if its storage is away too', () => {
-    const outageOf = (networks: readonly (0 | 1 | 2)[], more: object) => ({
+  it('lets no short outage kill a group, even if its storage is away too', () => {
+    const networks = [0, 1, 2] as const;
+    const outage = {
       faults: [faultOf(1, { reach: 'cluster', bearableMs: 5_000 })],
       journal: during(10_000, 12_000, ...cuts(networks.map((network) => ({ guest: 1, network })))),
-      groups: FAILOVER.groups.map((group) => ({ ...group, ...more })),
-    });
-    const needless = only(/^needless-harm: db went/);
-    expect(found(FAILOVER, outageOf([0, 1, 2], { waitsForLease: true }))).toEqual([]);
-    expect(found(FAILOVER, outageOf([1, 2], { waitsForLease: true }))).toEqual(needless);
-    expect(found(FAILOVER, outageOf([0, 1, 2], {}))).toEqual(needless);
+    };
+    expect(found(FAILOVER, outage)).toEqual(only(/^needless-harm: db went/));
   });
 
   const hiccup = { bearableMs: 3_000 };

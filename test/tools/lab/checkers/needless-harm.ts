@@ -5,7 +5,6 @@
  * if it hits the group, its owner or all nodes. One on another node is a cause only beside a fault on a third machine,
  * because the two may take the majority away.
  */
-import { isDeepStrictEqual } from 'node:util';
 import { deriveTimeouts } from '../../../../src/cluster/timing.ts';
 import type { Observation } from '../recording/observer.ts';
 import {
@@ -14,7 +13,7 @@ import {
   type RoundRecord,
   type WatchedGroup,
 } from '../recording/record.ts';
-import { type Checker, moment, overlap, periodOf } from './checker.ts';
+import { type Checker, moment, overlap } from './checker.ts';
 
 type Harm = { readonly what: string; readonly owner: number; readonly at: number };
 
@@ -75,7 +74,6 @@ function isCause(
   harm: Harm,
 ): boolean {
   if (fault.fromAt > harm.at) return false;
-  if (group.waitsForLease && takesLeaseAndStorage(record, fault, harm.owner)) return true;
   if (!isSevere(record, fault)) return false;
   if (fault.reach === 'group') return fault.group === group.name;
   if (fault.reach === 'cluster' || fault.node === harm.owner) return true;
@@ -88,17 +86,6 @@ function isCause(
       other.fromAt <= harm.at &&
       overlap(fault, other, record.timeouts.leaseMs),
   );
-}
-
-/** A process that waits for the storage cannot be frozen, and such a group is then killed (docs/limits.md, P5). */
-function takesLeaseAndStorage(record: RoundRecord, fault: InjectedFault, owner: number): boolean {
-  const meanwhile = record.journal.filter((entry) => overlap(periodOf(entry, record), fault));
-  const lacks = (network: number) =>
-    meanwhile.some(
-      (entry) => entry.kind === 'cut' && isDeepStrictEqual(entry.cut, { guest: owner, network }),
-    );
-  const isStoragePaused = meanwhile.some((entry) => entry.kind === 'frozen' && entry.node === 0);
-  return lacks(1) && lacks(2) && (lacks(0) || isStoragePaused);
 }
 
 function mayCostAVote({ reach, bearableMs, isBearableOnlyAlone }: InjectedFault): boolean {

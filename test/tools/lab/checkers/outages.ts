@@ -35,7 +35,15 @@ export const NOTICED_FAULTS = [
   'witness-cut',
 ];
 /** So do these, unless the clients use the same NIC. */
-export const CUTS = ['isolate', 'partition', 'split', 'pair-cut', 'drop-incoming', 'drop-outgoing'];
+export const CUTS = [
+  'isolate',
+  'partition',
+  'split',
+  'pair-cut',
+  'drop-incoming',
+  'drop-outgoing',
+  'switch-outage',
+];
 
 /** A healthy service on a busy machine may take this long for one write. */
 const SLOW_WRITE_MS = 3_000;

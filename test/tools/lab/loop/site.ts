@@ -289,7 +289,6 @@ async function startGroups(
       name,
       address,
       addresses: route?.addresses ?? [address],
-      ...('wait-for-lease' in definition && { waitsForLease: true as const }),
       ...(route && { routeLagMs: route.lagMs }),
       luns,
       ...(mirror && { legs: lab.nodes.map(() => mirror.disk) }),

@@ -17,7 +17,6 @@ export type WatchedGroup = {
   readonly addresses: readonly string[];
   /** In a routed network: how long the clients' packets may go to the old owner after the next one serves. */
   readonly routeLagMs?: number;
-  readonly waitsForLease?: true;
   /** The LUNs that only its owner may write. */
   readonly luns: readonly number[];
   /** With a mirror: the number of the local disk that is its leg, for each node in turn. */

@@ -1,7 +1,7 @@
 /** The [ledger](../../ledger/README.md) behind a virtual MAC. It starts at once, so it shows Holdfast's own times. */
 import { LEDGER_PORT, LEDGER_PROGRAM, ledgerApplication } from '../lab-config.ts';
 import { dialogueSession } from './sessions.ts';
-import { READ_LIMIT_MS, type Workload } from './workload.ts';
+import { READ_LIMIT_MS, type Resource, type Workload } from './workload.ts';
 
 export const ledger: Workload = {
   name: 'ledger',
@@ -32,4 +32,15 @@ export const ledger: Workload = {
 /** The ledger, with further keys in the definition of its group. */
 export function ledgerWith(keys: object): Workload {
   return { ...ledger, define: async (place) => ({ ...(await ledger.define(place)), keys }) };
+}
+
+/** The ledger's group has one more resource. */
+export function ledgerBeside(resource: Resource): Workload {
+  return {
+    ...ledger,
+    async define(place) {
+      const group = await ledger.define(place);
+      return { ...group, resources: [...group.resources, resource] };
+    },
+  };
 }

@@ -37,6 +37,16 @@ export const LEASES: readonly SystemMutant[] = [
     within: 3,
   },
   {
+    name: 'stop-runs-beside-the-successor',
+    file: 'src/resources/run/group-run.ts',
+    find: "(action.is('stopping') && this.lease === 'lapsed'))\n      this.holdAction(slot, true);",
+    replace:
+      "false) this.holdAction(slot, true);\n    if (action.is('stopping') && action.setHeld(true)) action.noteFrozen({});",
+    breaks: 'A lost lease silences: without the fence of a disk, a stop is frozen too',
+    scenario: 'waiting for a successor',
+    within: 4,
+  },
+  {
     name: 'stale-visible-from',
     file: owned,
     find: 'visibleFromMs: now + group.leaseRemainderMs,',

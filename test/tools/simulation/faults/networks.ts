@@ -6,14 +6,14 @@ import type { Weather } from '../network.ts';
 
 type Path = readonly [from: string, to: string, over: string];
 
-function cut(cluster: Cluster, paths: readonly Path[]): () => void {
+export function cut(cluster: Cluster, paths: readonly Path[]): () => void {
   for (const [from, to, over] of paths) cluster.network.addCut(from, to, over, 1);
   return () => {
     for (const [from, to, over] of paths) cluster.network.addCut(from, to, over, -1);
   };
 }
 
-function both(a: string, b: string, over: readonly string[]): readonly Path[] {
+export function both(a: string, b: string, over: readonly string[]): readonly Path[] {
   return over.flatMap((interconnect): readonly Path[] => [
     [a, b, interconnect],
     [b, a, interconnect],
