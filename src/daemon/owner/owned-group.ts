@@ -594,7 +594,8 @@ export class OwnedGroup extends Part<keyof Node> {
     const rule = this.lapseRule;
     this.cover = { kind: 'lapsed', sinceMs: now, rule, grace: null };
     this.effects.push(log('warn', `the lease of ${this.ownership.group} has lapsed`));
-    this.stepRun({ kind: 'lease', state: 'suspend', isDiskFenced: rule.isDiskFenced }, now);
+    const facts = { isDiskFenced: rule.isDiskFenced, isLeaving: this.isLeaving };
+    this.stepRun({ kind: 'lease', state: 'suspend', ...facts }, now);
   }
 
   private lose(now: Millis): void {

@@ -13,7 +13,7 @@ export type RunState =
 /**
  * - `awaited`: no grant has covered the epoch yet.
  * - `lapsed`: all of the group must be frozen, also a start or a stop.
- * - `lapsed-behind-fence`: its own disk fences it, so it may stop gracefully, and go on with a start that cannot freeze.
+ * - `lapsed-behind-fence`: its own disk fences it, so a stop, or a start that cannot freeze, may go on.
  */
 export type LeaseState = 'awaited' | 'valid' | 'lapsed' | 'lapsed-behind-fence';
 

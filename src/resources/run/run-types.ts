@@ -116,8 +116,14 @@ export type RunEvent =
       readonly lastedMs?: Millis;
     }
   | { readonly kind: 'lease'; readonly state: 'serve' | 'resume' | 'lost' }
-  /** `isDiskFenced`: the group may stop gracefully without a lease, and go on with a start that cannot be frozen. */
-  | { readonly kind: 'lease'; readonly state: 'suspend'; readonly isDiskFenced?: boolean }
+  | {
+      readonly kind: 'lease';
+      readonly state: 'suspend';
+      /** The group may stop gracefully without a lease, and go on with a start that cannot be frozen. */
+      readonly isDiskFenced?: boolean;
+      /** All nodes may be shutting down, so no renewal would thaw a stop. It runs until it ends or is killed. */
+      readonly isLeaving?: boolean;
+    }
   /** A committed `release`, or the daemon is asked to stop. */
   | { readonly kind: 'stop' }
   /** Under maintenance now, by name: not watched, and what is found broken changes nothing. */

@@ -201,6 +201,18 @@ describe('a stop without a lease', () => {
     expect(owner.phase).toBe('killing');
   });
 
+  it('of a daemon that ends may use the rest of a voided lease with wait-for-lease', () => {
+    const owner = waitingForLease(servingOwner());
+    owner.step({ kind: 'leave' });
+    owner.hold('app');
+    owner.step({ kind: 'isolated', why: 'the others have shut down' });
+    owner.finish();
+    owner.wait(SOFT_MS - 1);
+    expect([owner.phase, holdsOf(owner)]).toEqual(['stopping', []]);
+    owner.wait(1);
+    expect(owner.phase).toBe('killing');
+  });
+
   it('is frozen with wait-for-lease, and goes on after the renewal', () => {
     const owner = waitingForLease(servingOwner());
     owner.commit(releaseTo(null));

@@ -6,6 +6,12 @@ const granter = 'src/daemon/leader/lease-granter.ts';
 const guardian = 'src/lease/guardian/guardian.ts';
 const owned = 'src/daemon/owner/owned-group.ts';
 
+const STOP_IS_NOT_FROZEN = {
+  file: 'src/resources/run/group-run.ts',
+  find: "action.is('stopping') && freezesStops",
+  replace: "action.is('stopping') && freezesStops && false",
+};
+
 export const LEASES: readonly SystemMutant[] = [
   {
     name: 'lease-longer-than-patience',
@@ -38,11 +44,12 @@ export const LEASES: readonly SystemMutant[] = [
   },
   {
     name: 'stop-runs-beside-the-successor',
-    file: 'src/resources/run/group-run.ts',
-    find: "(action.is('stopping') && this.lease === 'lapsed'))\n      this.holdAction(slot, true);",
-    replace:
-      "false) this.holdAction(slot, true);\n    if (action.is('stopping') && action.setHeld(true)) action.noteFrozen({});",
-    breaks: 'A lost lease silences: without the fence of a disk, a stop is frozen too',
+    file: 'src/resources/run/run-slots.ts',
+    find: ' && action.facts.isHeldFrozen',
+    replace: '',
+    also: [STOP_IS_NOT_FROZEN],
+    breaks:
+      'A lost lease silences: without the fence of a disk, only a stop that is frozen is silent',
     scenario: 'waiting for a successor',
     within: 4,
   },
@@ -107,8 +114,9 @@ export const LEASES: readonly SystemMutant[] = [
   {
     name: 'grace-for-what-is-not-silent',
     file: owned,
-    find: 'mayWait ? rule.renewedWithinMs : rule.silentWithinMs',
-    replace: 'rule.renewedWithinMs',
+    find: 'sinceMs + rule.silentWithinMs',
+    replace: 'sinceMs + rule.renewedWithinMs.short',
+    also: [STOP_IS_NOT_FROZEN],
     breaks: 'Ownership and lease: what is not silent when its lease ends is brought down',
     scenario: 'a-stop-that-outlives-its-lease-without-a-guardian.json',
     within: 1,
