@@ -44,7 +44,7 @@ it('they listen on the next owner, which gets the addresses only when the old on
     expect(await stage.ok(1, 'ip address')).toContain(address);
     expect(await stage.ok(2, `ip route get ${address}`)).not.toContain('local');
   }
-  expect(await stage.ok(2, NONLOCAL_BIND)).toBe('1');
+  expect(await stage.ok(2, NONLOCAL_BIND)).toBe('2');
   await expect.poll(() => stage.ok(2, 'holdfast why postgresql'), SOON).toMatch(/waited .* lease/);
 
   await stage.lab.guest(1).powerOff();
