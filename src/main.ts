@@ -5,7 +5,6 @@
  * An error of the configuration is reported before anything runs.
  */
 import { flushCompileCache } from 'node:module';
-import { dirname } from 'node:path';
 import { type ConfigOverrides, loadConfig } from './config/load.ts';
 import type { NodeConfig } from './config/types.ts';
 import { EndRequest, type EndSignal } from './daemon/end-request.ts';
@@ -18,13 +17,14 @@ import { exitAtOnce } from './linux/host/exit.ts';
 import { lockFileMaps } from './linux/host/locked-maps.ts';
 import { shareMallocArenas, trimMalloc } from './linux/host/malloc.ts';
 import { avoidOutOfMemoryKill, DAEMON_OOM_SCORE } from './linux/host/out-of-memory.ts';
+import type { OwnFiles } from './linux/host/own-files.ts';
 import { releaseVersion } from './linux/host/release.ts';
 import { comeFirst, DAEMON_NICE, enterRealTime, isRealTime } from './linux/host/scheduling.ts';
 import { Supervisor } from './linux/host/sd-notify.ts';
 import { onLogRotation } from './linux/host/signals.ts';
-import { exposedPart } from './linux/host/trusted-path.ts';
 import { createLogger, type Logger } from './linux/logger/logger.ts';
 import { shareNameLookups } from './linux/network/name-lookup.ts';
+import { endNonlocalBindAfterCrash } from './linux/network/nonlocal-bind.ts';
 import type { RunOptions } from './operator/cli/local.ts';
 import { Notifier } from './operator/notify/notifier.ts';
 import type { Receiver } from './operator/notify/outbox.ts';
@@ -72,7 +72,7 @@ export async function main(
   const ending = await listenForEnd(config, logger);
   void endSignal.then((signal) => ending.ask(signal));
   logger.info('protection from the OOM killer', { ...avoidOutOfMemoryKill(DAEMON_OOM_SCORE) });
-  warnings.push(...(await exposedPlaces(config, options)));
+  endNonlocalBindAfterCrash();
   for (const warning of warnings) logger.warn('check the configuration', { warning });
   const logFatal = (event: string, error: unknown): Promise<void> => {
     const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
@@ -125,6 +125,7 @@ export async function main(
         },
       };
     },
+    ownFiles: ownFilesOf(config, options),
     supervisor,
     crash,
   }).catch(async (error: unknown) => {
@@ -143,20 +144,10 @@ export async function main(
   });
 }
 
-/** The daemon uses its own files by name. This is no refusal, because an upgrade must not keep a node down. */
-async function exposedPlaces(config: NodeConfig, options: RunOptions): Promise<readonly string[]> {
-  const trace = options.trace ?? config.log?.trace ?? 'off';
-  const places = [options.config, config.dataDirectory, dirname(config.socketPath)];
-  const warnings: string[] = [];
-  for (const place of trace === 'off' ? places : [...places, trace]) {
-    // The first use of the place reports an error.
-    const exposed = await exposedPart(place).catch(() => null);
-    if (exposed === null) continue;
-    warnings.push(
-      `PATH_NOT_TRUSTED: another user can change ${place}, and so control this node; let only root write to ${exposed}`,
-    );
-  }
-  return warnings;
+function ownFilesOf({ dataDirectory, socketPath, log }: NodeConfig, options: RunOptions): OwnFiles {
+  const trace = options.trace ?? log?.trace ?? 'off';
+  const traceDirectory = trace === 'off' ? undefined : trace;
+  return { path: options.config, dataDirectory, socketPath, traceDirectory };
 }
 
 /** Call it before the slow imports, because `systemctl stop` may come at any moment of a restart. */

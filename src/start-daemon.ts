@@ -13,6 +13,7 @@ import { soonMs } from './cluster/timing.ts';
 import { volumeOf } from './cluster/volume-queries.ts';
 import type { NodeConfig } from './config/types.ts';
 import { listenForEvidence } from './daemon/adapters/evidence-listener.ts';
+import { ExposureWatch } from './daemon/adapters/exposure-watch.ts';
 import { Growths } from './daemon/adapters/growths.ts';
 import { GuardianClient } from './daemon/adapters/guardian-client.ts';
 import { IcmpPings } from './daemon/adapters/icmp-pings.ts';
@@ -26,7 +27,7 @@ import { commandsIn } from './daemon/consensus/replica.ts';
 import { Driver } from './daemon/driver.ts';
 import { handLeadershipOver, leave } from './daemon/leave.ts';
 import { Lifecycle } from './daemon/lifecycle.ts';
-import { noteFirstStart, refuseForgottenLog } from './daemon/log/first-start.ts';
+import { hasLog, noteFirstStart, refuseForgottenLog } from './daemon/log/first-start.ts';
 import { LevelLogStore } from './daemon/log/level-log-store.ts';
 import { WatermarkFile } from './daemon/log/watermark-file.ts';
 import { restartWindowMs } from './daemon/owner/restart.ts';
@@ -43,6 +44,7 @@ import type { Millis } from './lib/ids.ts';
 import { monotonicClock as clock, wallMs } from './linux/clock.ts';
 import { withDeadline } from './linux/deadline.ts';
 import { thisMachine } from './linux/host/machine.ts';
+import { exposedAmong, type OwnFiles, refuseExposed } from './linux/host/own-files.ts';
 import type { Supervisor } from './linux/host/sd-notify.ts';
 import type { Logger } from './linux/logger/logger.ts';
 import { HelloFrames } from './linux/network/hello-frames.ts';
@@ -70,6 +72,7 @@ export type DaemonOptions = {
   readonly version: string;
   /** The directory of the trace, or `off`. Null: `trace` in the data directory. */
   readonly tracePath: string | null;
+  readonly ownFiles: OwnFiles;
   /** Builds the operator's socket, which belongs to the layer above. */
   readonly serve: (view: OperatorView) => {
     readonly start: () => Promise<void>;
@@ -112,6 +115,8 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
   const directory = join(config.dataDirectory, 'log');
   const { clusterId, interconnects, node } = config;
   await refuseForgottenLog(config.dataDirectory, directory);
+  // An upgrade must not keep a node down, so a later start only raises an alert.
+  if (!(await hasLog(directory))) await refuseExposed(options.ownFiles);
   const watermarks = await WatermarkFile.open(directory);
   const log = await LevelLogStore.open({ directory, clusterId, node });
   const lifecycle = new Lifecycle(logger);
@@ -179,6 +184,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
         member.node === node ? [] : Object.values(member.addresses),
       ),
   });
+  const ownFiles = new ExposureWatch(clock, () => exposedAmong(options.ownFiles));
   const metrics = createMetrics({ build: { version, node, cluster: clusterId } });
   const output = join(config.dataDirectory, 'output');
   const growths = new Growths(driver, { clock, deviceOf: deviceOfDisk });
@@ -191,6 +197,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     hellos: new HelloFrames(),
     clientTcp: new KernelClients({ clusterId, clock }),
     mtu,
+    ownFiles,
     rollback: {
       peerId: identity.peerId,
       signer: signerOf(identity, `mark of ${clusterId}`),
@@ -268,6 +275,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
         }),
     },
     { name: 'large pings', start: () => mtu.start(), stop: () => mtu.stop() },
+    { name: 'own files', start: () => ownFiles.start(), stop: () => ownFiles.stop() },
     { name: 'logs of deleted groups', stop: stopSweeping },
     { name: 'signs of life', start: () => systemd.start(), stop: () => systemd.stop() },
     { name: 'mesh', start: () => mesh.start(), stop: () => mesh.stop() },

@@ -75,6 +75,7 @@ const daemon = await startDaemon({
   version: 'benchmark',
   supervisor: null,
   tracePath: null,
+  ownFiles: { ...config, path: process.argv[2] ?? '' },
   serve: (operatorView) => {
     views.push(operatorView);
     const puts = new PutDoor(put);

@@ -413,8 +413,10 @@ export class Runtime {
     const ownerWaits = this.ownerWaits().slice(0, MOST_WAITS);
     const mirrors = this.mirrors.reports().slice(0, MOST_MIRROR_REPORTS);
     const leftovers = this.leftovers.list().slice(0, MOST_LEFTOVERS);
+    const exposed = this.world.ownFiles?.exposed;
     const heartbeat = {
       ...signed,
+      ...(exposed && { exposed }),
       ...(leftovers.length > 0 && { leftovers }),
       ...(ownerWaits.length > 0 && { ownerWaits }),
       ...(mirrors.length > 0 && { mirrors }),

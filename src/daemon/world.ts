@@ -133,6 +133,8 @@ export type World = {
   readonly clientTcp?: ClientTcp;
   /** Only for `status`: the size of the packets that get lost on the way to a peer's address, while small ones pass. */
   readonly mtu?: { lostBytes(address: string): number | undefined };
+  /** Only for `status`: the path through which another user can change this node's own files. */
+  readonly ownFiles?: { readonly exposed: string | null };
   /** The store connects when it is first asked, and again after each failure. */
   readonly openWitness?: (address: string, roster: () => Roster) => Promise<WitnessStore>;
   /** Called when the first volume needs the port. Missing: this world has no volumes. */

@@ -148,6 +148,8 @@ export const heartbeatSchema = z.object({
   ownerWaits: list(ownerWaitSchema).optional(),
   /** Only for operators: the first few (`daemon/adapters/leftovers.ts`). */
   leftovers: list(leftoverSchema).optional(),
+  /** Only for operators: through this path, another user can change the sender's own files. */
+  exposed: name.optional(),
   /** Only for operators: the first few mirrors of the sender that are not redundant. */
   mirrors: list(mirrorReportSchema).optional(),
   /** The code of the problem that the sender has with the witness. */

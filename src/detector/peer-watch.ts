@@ -129,6 +129,7 @@ export class PeerWatch {
       ...(this.newest?.waits && { waits: this.newest.waits }),
       ...(this.newest?.ownerWaits && { ownerWaits: this.newest.ownerWaits }),
       ...(this.newest?.leftovers && { leftovers: this.newest.leftovers }),
+      ...(this.newest?.exposed && { exposed: this.newest.exposed }),
       ...(this.newest?.mirrors && { mirrors: this.newest.mirrors }),
       level: this.newest?.level,
     };

@@ -1518,6 +1518,12 @@ export const PROBLEMS = {
     remedy:
       'make root the owner of the link or directory that the message names, or use another path',
   },
+  NODE_FILES_EXPOSED: {
+    cause:
+      "another user can change the node's configuration, data or socket, and so become root on every node",
+    remedy:
+      'run `chown root` and `chmod go-w` on the path that the message names, or use another path',
+  },
   AGENT_NOT_TRUSTED: {
     cause: 'the agent would run as root, but other users can write to it or to its directory',
     remedy:

@@ -26,10 +26,12 @@ export async function refuseForgottenLog(
   logDirectory: string,
 ): Promise<void> {
   if (!(await exists(join(dataDirectory, FIRST_START_FILE)))) return;
-  if (await exists(join(logDirectory, 'CURRENT'))) return;
+  if (await hasLog(logDirectory)) return;
   const detail = 'this node has had a log, and it is gone';
   throw new HoldfastError('DATABASE_CORRUPT', { directory: logDirectory, detail });
 }
+
+export const hasLog = (logDirectory: string) => exists(join(logDirectory, 'CURRENT'));
 
 /**
  * Writes and syncs the mark. Call when the log is open.

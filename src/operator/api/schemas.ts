@@ -69,6 +69,9 @@ const memberStatus = fields({
     .optional()
     .describe('how often its lease has lapsed since its daemon started, and the last lapse'),
   clash: text.optional().describe('which other member has its name at the storage'),
+  exposed: text
+    .optional()
+    .describe('a path through which a user other than root can change its configuration or data'),
   leftovers: list(fields({ group: name, resource: name }))
     .optional()
     .describe('optional resources that could not be stopped there, and may still run'),

@@ -40,6 +40,7 @@ export function verdictOf(status: Facts): Verdict {
         : [],
     ),
     ...members.flatMap(leftoverAlerts),
+    ...members.flatMap(exposureAlerts),
     ...linkAlerts(status),
     ...witnessAlerts(status),
     ...clusterAlerts(status),
@@ -131,6 +132,12 @@ function leftoverAlerts({ node, leftovers = [] }: MemberStatus): Alert[] {
     const text = `${resource} of ${group} has not stopped, and may still run on ${node}`;
     return about('node', node)(text, 'problems RESOURCE_LEFT_RUNNING');
   });
+}
+
+function exposureAlerts({ node, exposed }: MemberStatus): Alert[] {
+  if (exposed === undefined) return [];
+  const text = `another user can change ${exposed} on ${node}, and so become root on every node`;
+  return about('node', node)(text, 'problems NODE_FILES_EXPOSED', 'critical');
 }
 
 /** One alert for each interconnect. The links of a dead node do not count. */

@@ -9,6 +9,7 @@ import { createServer } from 'node:net';
 import { dirname, join, resolve } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
+import { refuseExposed } from '../../linux/host/own-files.ts';
 import type { Identity } from '../../mesh/identity.ts';
 import { expectService, SERVICE_FILE } from './systemd-unit.ts';
 
@@ -55,7 +56,7 @@ export async function placeOf(options: PlaceOptions, socketPath: string | null):
 /**
  * Makes the directories and the key, and tries whether the daemon can write and listen.
  * @throws {HoldfastError} IDENTITY_*, DATA_DIRECTORY_UNUSABLE, CONFIG_UNWRITABLE, SOCKET_*, PORT_IN_USE,
- *   ADDRESS_NOT_LOCAL, LISTEN_FAILED
+ *   ADDRESS_NOT_LOCAL, LISTEN_FAILED, NODE_FILES_EXPOSED
  */
 export async function prepare(
   { dataDirectory, path, socketPath }: Place,
@@ -66,6 +67,7 @@ export async function prepare(
   await tryWriting(dataDirectory, 'DATA_DIRECTORY_UNUSABLE');
   await tryWriting(dirname(path), 'CONFIG_UNWRITABLE');
   if (socketPath !== null) await trySocket(socketPath);
+  await refuseExposed({ dataDirectory, path, socketPath });
   // `addressesOf` has tried TCP. The guardians use UDP.
   const { listenForEvidence } = await import('../../daemon/adapters/evidence-listener.ts');
   for (const address of Object.values(addresses))

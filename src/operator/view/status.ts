@@ -189,8 +189,10 @@ function memberStatus(
     .toSorted((a, b) => (a.silentMs ?? Infinity) - (b.silentMs ?? Infinity))
     .flatMap(({ interconnect }) => world.mesh.greeting?.(node, interconnect)?.release ?? []);
   const left = self ? leftovers.list() : (seen?.leftovers ?? []);
+  const exposed = self ? world.ownFiles?.exposed : seen?.exposed;
   return {
     ...member,
+    ...(exposed && state === 'alive' && { exposed }),
     ...(left.length > 0 && state === 'alive' && { leftovers: left }),
     reboot: driver.replica.state.members[node]?.reboot?.step,
     mode: driver.replica.state.members[node]?.mode ?? 'online',

@@ -4,6 +4,7 @@
  */
 import { open, readdir, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { ClusterStatus } from '../../api/operator.ts';
 import { type Findings, findingsOf, mebibytes } from './finding.ts';
 
 export type DataFacts = Awaited<ReturnType<typeof dataFacts>>;
@@ -60,6 +61,15 @@ async function slowestSyncMs(path: string): Promise<number> {
     await file.close();
     await rm(path, { force: true });
   }
+}
+
+export function checkOwnFiles(members: ClusterStatus['members']): Findings {
+  const { failure } = findingsOf('data');
+  return members.flatMap(({ node, exposed }) =>
+    exposed === undefined
+      ? []
+      : failure(`another user can change ${exposed} on ${node}`, 'let only root write to it'),
+  );
 }
 
 export function checkData(facts: DataFacts): Findings {

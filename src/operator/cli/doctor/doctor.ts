@@ -28,7 +28,7 @@ import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { counted } from '../render-faults.ts';
 import { SERVICE_FILE } from '../systemd-unit.ts';
 import { paint, type Style, type Terminal, wrapped } from '../terminal.ts';
-import { checkData, dataFacts } from './data-directory.ts';
+import { checkData, checkOwnFiles, dataFacts } from './data-directory.ts';
 import { type Defined, examineDisks } from './disks.ts';
 import type { Level } from './finding.ts';
 import { type Findings, findingsOf } from './finding.ts';
@@ -133,6 +133,7 @@ async function examine(
     ...checkWatchdog(await watchdogFacts(pid, unguarded)),
     ...(await examineNetwork(members, self)),
     ...checkMtu(status?.members ?? []),
+    ...checkOwnFiles(status?.members ?? []),
     ...checkAddresses({ floating, arpIgnore: arpIgnore === null ? null : Number(arpIgnore) }),
     ...(await examinePrerequisites(defined, status)),
     ...(await examineDisks(defined, status)),
