@@ -16,7 +16,7 @@ beforeAll(async () => {
 
 const check = async () => (await stage.run(3, 'holdfast status --check')).output;
 
-it('a member with a writable configuration starts, and each node raises a critical alert until that is fixed', async () => {
+it('a member with a writable configuration starts, with a critical alert until that is fixed', async () => {
   await stage.ok(2, 'chgrp 4711 /etc/holdfast; chmod g+w /etc/holdfast');
   await stage.restartDaemon(2);
   await expect.poll(check, SOON).toMatch(/HOLDFAST CRITICAL.*\/etc\/holdfast on node2/);

@@ -75,6 +75,13 @@ export const OWNER: readonly OwnerMutant[] = [
     file: ownedGroup,
     find: 'lapseRuleOf(criticalIn(this.context.resources),',
     replace: 'lapseRuleOf(this.context.resources,',
+    also: [
+      {
+        file: 'src/daemon/owner/lapse-rule.ts',
+        find: 'longestGrace: hasOwnDisk',
+        replace: 'longestGrace: isDiskFenced',
+      },
+    ],
     breaks: 'Optional resources: the lapse rule looks only at the critical ones',
     rule: 'spared',
     scenario: 'lone owner: a blackout beside an optional resource without the disk',
