@@ -78,6 +78,7 @@ const daemon = await startDaemon({
   names: shareNameLookups(monotonicClock),
   supervisor: null,
   tracePath: null,
+  ownFiles: { ...config, path: process.argv[2] ?? '' },
   serve: (operatorView) => {
     views.push(operatorView);
     const puts = new PutDoor(put);

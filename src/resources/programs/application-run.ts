@@ -11,7 +11,7 @@ import { lastOutputText } from '../../lib/last-output.ts';
 import { hideValues } from '../../lib/secrets.ts';
 import { abortable, withDeadline } from '../../linux/deadline.ts';
 import {
-  freezeCgroup,
+  askToFreeze,
   isMember,
   isPopulated,
   killCgroup,
@@ -32,10 +32,10 @@ import { commandEnvironment } from '../../linux/process/run.ts';
 import type { ActionContext } from '../agent.ts';
 import { lastMessage, OUTPUT_BYTES, withoutEscapes } from './own-messages.ts';
 import type { MayQuote } from './quoting.ts';
-import type { Answer } from './readiness.ts';
+import { type Answer, untilReleased } from './readiness.ts';
 
 type Command = readonly string[];
-type Caller = Pick<ActionContext, 'signal' | 'storageClock'> & {
+type Caller = Pick<ActionContext, 'signal' | 'storageClock' | 'isHeld'> & {
   /** The command is a step of Holdfast's own, which prints no data. So it may always be quoted. */
   readonly isOwnStep?: boolean;
 };
@@ -236,6 +236,8 @@ export class ApplicationRun {
   /** Runs a command and returns its status. Kills it at the deadline. */
   async perform(argv: Command, timeoutMs: Millis, caller: Caller): Promise<CommandEnd> {
     const { signal, storageClock: clock = this.surroundings.clock } = caller;
+    // An empty cgroup is not frozen, so the command would run for a moment without a lease.
+    if (caller.isHeld?.()) await untilReleased(this.surroundings.clock, caller);
     // The launch itself may hang on a dead disk, so the deadline covers it too.
     const launching = this.#launch(argv, signal);
     const done = launching.then(async (process) => {
@@ -287,19 +289,10 @@ export class ApplicationRun {
     else this.signal(name);
   }
 
-  async freeze({
-    signal,
-    isDiskFenced,
-  }: Pick<ActionContext, 'signal' | 'isDiskFenced'>): Promise<void> {
-    const { cgroup, clock } = this.surroundings;
+  freeze(): void {
+    const { cgroup } = this.surroundings;
     if (cgroup === null) this.signal('SIGSTOP');
-    else
-      await freezeCgroup(cgroup, {
-        clock,
-        timeoutMs: FREEZE_TIMEOUT_MS,
-        signal,
-        isAskEnough: isDiskFenced,
-      });
+    else askToFreeze(cgroup);
     this.suspended = true;
   }
 
