@@ -1095,7 +1095,7 @@ export const PROBLEMS = {
     cause:
       'the cluster has accepted the command, but a group or volume did not reach the requested state',
     remedy:
-      'read `holdfast why NAME` and `holdfast logs GROUP`, and fix the cause; the detail says if an edit was rolled back',
+      'read `holdfast why NAME` and `holdfast logs GROUP`, and fix the cause; the detail names any rollback',
   },
   JOURNAL_UNREADABLE: {
     cause: "the daemon cannot read the output of a unit from systemd's journal",
