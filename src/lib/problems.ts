@@ -1183,9 +1183,9 @@ export const PROBLEMS = {
   },
   EDIT_FAILED: {
     cause:
-      'an edit fails, and no rollback helps: a new program may have converted the data, a resource does not stop, or release 0.2.0 began the edit',
+      'an edit fails, and cannot be rolled back: it has a new program, a resource does not stop, or 0.2.0 began it',
     remedy:
-      'correct the resource or its `stop`, and apply the file again; the owner retries meanwhile; if the old program can still read the data, `holdfast apply --rollback GROUP` returns to it',
+      'correct the resource or its `stop`, and apply the file again; the owner retries meanwhile',
   },
   STORAGE_NEEDS_EPOCH: {
     cause: 'disks and file systems restart only with their whole group',
