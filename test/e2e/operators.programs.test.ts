@@ -258,7 +258,8 @@ describe('groups as they are to be', () => {
       `~ group ${GROUP}  INTERRUPTS SERVICE`,
       '    resource server: stop-timeout: 15s → 9s',
       '    resource server: directory: (not set) → /',
-      '    in place: restarts server, address',
+      '    in place: restarts server, address; ' +
+        'the change of server is not rolled back, because a new program may convert the data',
       '',
     ]);
     expect(stderr).toContain('WOULD_INTERRUPT');
