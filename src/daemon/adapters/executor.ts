@@ -333,6 +333,7 @@ export class Executor {
 
   #isProcess({ definition, context }: Attempt): boolean {
     const agent = this.#ports.agents.get(definition.type);
+    if (agent?.mayActOutside) return false;
     return freezesProcesses(agent?.freezeSteps?.(definition, context) ?? []);
   }
 
@@ -362,7 +363,8 @@ export class Executor {
         (attempt.verb === 'stop' && this.#isProcess(attempt)),
       call,
       frozen: () => {
-        if (attempt.mustFreeze)
+        // Such an action may have got halfway, so only a kill before the end of the lease makes it harmless.
+        if (attempt.mustFreeze && !agents.get(definition.type)?.mayActOutside)
           this.#ports.post({ kind: 'action-frozen', ...subject, ...this.#afterFreeze(attempt) });
       },
       failed: ({ detail }) => abort.abort(new HoldfastError('ACTION_INTERRUPTED', { detail })),

@@ -306,13 +306,13 @@ export class GuardianLink {
   #freeze({ context, idle, freezes }: Guarded): Freeze | undefined {
     const lists = criticalIn(context.resources)
       .filter((resource) => isApplication(resource) && !idle.includes(resource.name))
-      .map(
-        (resource) =>
-          this.#ports.agents.get(resource.type)?.freezeSteps?.(resource, context) ?? null,
-      );
+      .map((resource) => {
+        const agent = this.#ports.agents.get(resource.type);
+        const steps = agent?.freezeSteps?.(resource, context) ?? null;
+        const isComplete = !agent?.mayActOutside && freezesProcesses(steps ?? []);
+        return freezes === 'completely' && !isComplete ? null : steps;
+      });
     if (lists.includes(null)) return undefined;
-    if (freezes === 'completely' && !lists.every((steps) => freezesProcesses(steps ?? [])))
-      return undefined;
     return { steps: lists.flatMap((steps) => steps ?? []), forMs: LONGEST_LAPSE_MS };
   }
 

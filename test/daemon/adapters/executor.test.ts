@@ -287,7 +287,7 @@ describe('a start that is held', () => {
   /** Its start takes 100 ms of the start's own clock. */
   async function heldStart(change: Partial<ResourceAgent> = {}) {
     const bench = anExecutor((clock) => ({
-      suspendsStart: () => true,
+      suspendsStart: (): boolean => true,
       start: async (_, { storageClock = clock, signal }) => {
         await storageClock.after(100, signal);
         return OK;
@@ -375,7 +375,10 @@ it('progress renews the time that an action has left, and not the time that it h
 });
 
 it('the timeout of a stop stands still while the stop is held, and nothing is frozen', async () => {
-  const hanging = () => ({ suspendsStart: () => true, stop: () => new Promise<never>(() => {}) });
+  const hanging = () => ({
+    suspendsStart: (): boolean => true,
+    stop: () => new Promise<never>(() => {}),
+  });
   const { clock, did, ends, executor, perform } = anExecutor(hanging, true);
   const hold = (isHeld: boolean) =>
     executor.holdAction({ kind: 'hold-action', group: 'g', resource: 'it', isHeld });
@@ -392,6 +395,7 @@ describe('an action that must freeze', () => {
   const HOLD = { kind: 'hold-action', group: 'g', resource: 'it' } as const;
   const FROZEN = { kind: 'action-frozen', group: 'g', epoch: 5, resource: 'it' };
   const freezeSteps = () => [{ kind: 'freeze-cgroup', path: 'it' } as const];
+  const OUTSIDE = { freezeSteps, suspendsStart: (): boolean => true, mayActOutside: true } as const;
 
   /** The action ends when the test says so. */
   async function held(verb: 'start' | 'stop', change: Partial<ResourceAgent>) {
@@ -405,9 +409,16 @@ describe('an action that must freeze', () => {
 
   it.each([
     ['stop', 'is a process', { freezeSteps }, [FROZEN]],
-    ['start', 'is no process', { suspendsStart: () => true }, [{ ...FROZEN, staysActive: true }]],
+    [
+      'start',
+      'is no process',
+      { suspendsStart: (): boolean => true },
+      [{ ...FROZEN, staysActive: true }],
+    ],
     ['start', 'its agent cannot freeze yet', { freezeSteps }, []],
     ['stop', 'its agent cannot freeze', {}, []],
+    ['start', 'may act outside its cgroup', OUTSIDE, []],
+    ['stop', 'may act outside its cgroup', OUTSIDE, []],
   ] as const)('the run hears the truth about the %s of what %s', async (verb, _, agent, told) => {
     expect((await held(verb, agent)).frozen).toEqual(told);
   });
@@ -433,6 +444,7 @@ describe('an action that must freeze', () => {
   it.each([
     [{ freezeSteps }, undefined],
     [{ freezeSteps: () => [] }, true],
+    [OUTSIDE, true],
   ])('a suspension says whether the resource stays active', async (agent, staysActive) => {
     const { clock, ends, perform } = anExecutor(() => agent);
     perform('suspend');

@@ -60,6 +60,7 @@ type OcfAction = Action<typeof ocfSchema>;
 export class OcfAgent extends BaseAgent<typeof ocfSchema> {
   protected readonly schema = ocfSchema;
   readonly suspendsStart = () => true;
+  readonly mayActOutside = true;
   readonly #options: OcfOptions;
   readonly #homes: ProcessHomes;
   readonly #programs = new Map<string, OcfProgram>();

@@ -43,6 +43,7 @@ const boot = (): string =>
 export class StepsAgent extends BaseAgent<typeof stepsSchema> {
   protected readonly schema = stepsSchema;
   readonly suspendsStart = () => true;
+  readonly mayActOutside = true;
   readonly #options: ProcessHomeOptions;
   readonly #homes: ProcessHomes;
   readonly #runs = new Map<string, ApplicationRun>();

@@ -385,7 +385,7 @@ export const LAPSE_CASES: readonly Case[] = [
   {
     name: 'waiting-blackout-hang',
     about: 'under `wait-for-lease`, the daemon hangs, and then no node has a majority',
-    site: waitingForLease(WITH_OCF),
+    site: waitingForLease(WITH_POSTGRESQL),
     play: replacedInBlackout(daemonHang),
   },
   {
