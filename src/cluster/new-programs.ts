@@ -86,16 +86,19 @@ function onlyIn(definition: GroupDefinition, other: GroupDefinition): Resources 
   });
 }
 
-/** A program also reaches data through the resources that it needs, and through the groups that its group needs. */
+/**
+ * Only a group with storage of its own shows where its data are, and which programs need them. The programs of any
+ * other group may keep theirs anywhere, such as on NFS. So may those of a group that needs another group.
+ */
 function programsOnData(definition: GroupDefinition): Resources {
   const { resources } = definition;
   const programs = resources.filter(({ type }) => !WITHOUT_PROGRAM.includes(type));
-  if (groupsNeededBy(definition).length > 0) return programs;
-  return programs.filter(({ needs }) =>
-    withNeeds(resources, needs).some(
-      (need) => STORAGE_TYPES.includes(need.type) && !isPowerFence(need),
-    ),
-  );
+  if (groupsNeededBy(definition).length > 0 || !resources.some(holdsData)) return programs;
+  return programs.filter(({ needs }) => withNeeds(resources, needs).some(holdsData));
+}
+
+function holdsData(resource: ResourceDefinition): boolean {
+  return STORAGE_TYPES.includes(resource.type) && !isPowerFence(resource);
 }
 
 function programOf(resource: ResourceDefinition) {

@@ -75,6 +75,12 @@ it('a program may reach the data of a group that its own group needs', () => {
   expect(newProgramsOf(follower(BEFORE), follower(after))).toEqual(['proxy']);
 });
 
+it('a program of a group without storage may keep its data anywhere', () => {
+  const before = BEFORE.filter(({ name }) => name === 'ip' || name === 'proxy');
+  const after = changed(before, 'proxy', { parameters: { command: ['x'] } });
+  expect(newProgramsOf(groupOf(before), groupOf(after))).toEqual(['proxy']);
+});
+
 it('additions and the probes of others are rolled back beside a new program', () => {
   const probed = changed(UPGRADED, 'db', { parameters: { readiness: 'tcp:1' } });
   const after = [...probed, EXPORTER];
