@@ -1,10 +1,12 @@
 /** The steps around the launch of a server: the checks of its data, and the places of its local clients. */
+
 import type { ExpectedData } from '../../cluster/service-data.ts';
 import type { Outcome } from '../agent.ts';
 import { failed } from '../outcome.ts';
 import type { OwnLogic } from '../types/application/agent.ts';
 import { type DataOptions, prepareData } from './data-directory.ts';
 import { freeAddresses, linkSockets } from './local-clients.ts';
+import { refuseOpenAt } from './opening.ts';
 import type { LocalAccess, Site } from './port.ts';
 import { Setup } from './setup.ts';
 
@@ -13,6 +15,8 @@ export type LauncherOptions = {
   /** The arguments that switch to the service's user. */
   readonly prefix: readonly string[];
   readonly logLimitBytes: number;
+  /** The floating addresses that an edit has added since the last server. */
+  readonly addedIps: readonly string[];
 };
 
 /** What the last launch has done for local clients. */
@@ -35,7 +39,7 @@ export class Launcher {
   }
 
   readonly setUp: NonNullable<OwnLogic['setUp']> = async (command, signal) => {
-    const { optionsOf, prefix, logLimitBytes } = this.#options;
+    const { optionsOf, prefix, logLimitBytes, addedIps } = this.#options;
     const options = optionsOf(new Setup(command, signal, prefix), signal);
     const { service, site, setup } = options;
     const access = service.localAccess;
@@ -50,6 +54,7 @@ export class Launcher {
         service.sortGuard?.checkStart(options),
       ]),
     );
+    if (this.#origin === 'recorded') await refuseOpenAt(addedIps, options);
     await settleSorting?.(more);
     if (access === undefined || wanted === undefined) return more;
     const addresses = this.#addsAddresses ? await freeAddresses(wanted, site) : [];

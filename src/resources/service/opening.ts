@@ -9,7 +9,7 @@
 import { isIP } from 'node:net';
 import { HoldfastError } from '../../lib/error.ts';
 import { canonicalAddress } from '../values.ts';
-import type { Inspection, Opening, Site } from './port.ts';
+import type { Inspection, Opening, Service, Site } from './port.ts';
 import type { Setup } from './setup.ts';
 
 const CLOSED = 'holdfast-login.id';
@@ -37,6 +37,19 @@ export const withoutLogin = ({ cause }: Opening) =>
 export async function refuseOpenData(inspection: Inspection): Promise<void> {
   const opening = (await inspection.openBySettings?.()) ?? (await inspection.openByAccounts?.());
   if (opening) throw withoutLogin(opening);
+}
+
+/**
+ * For addresses that an edit adds. No client can rely on them yet, so it does not matter whether the server is open at
+ * its other addresses.
+ *
+ * @throws HoldfastError SERVICE_WITHOUT_LOGIN
+ */
+export async function refuseOpenAt(
+  ips: readonly string[],
+  { service, site, setup }: Subject & { readonly service: Service },
+): Promise<void> {
+  if (ips.length > 0) await refuseOpenData(await service.inspect({ ...site, ips }, setup));
 }
 
 /**

@@ -39,6 +39,7 @@ import { recordLoss } from './loss.ts';
 import { serviceSchema } from './manifest.ts';
 import { judgeMissing } from './needs.ts';
 import { NodeChecks } from './node-checks.ts';
+import { refuseOpenAt } from './opening.ts';
 import { detachedPathOf, OutsideServers, type Subject, TOOL_WAIT_MS } from './outside-servers.ts';
 import { type Service, type Site, UNPRIVILEGED } from './port.ts';
 import { givenProbes } from './probe.ts';
@@ -72,6 +73,8 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
   protected readonly schema = serviceSchema;
   readonly suspendsStart = () => true;
   readonly #service: Service;
+  /** By resource: the floating addresses of the last server that has run under this daemon. */
+  readonly #servedIps = new Map<string, readonly string[]>();
   readonly #applications: ApplicationAgent;
   readonly #clock: Clock;
   readonly #installations: Installations;
@@ -149,10 +152,18 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     this.#nodeChecks.forget(site.run);
     this.#auditPace.forget(site.run);
     this.#unready.add(keyOf(action));
-    const launcher = new Launcher({ optionsOf, prefix, logLimitBytes: logLimitBytes(action) });
+    const untried = action.resources.filter(({ name }) => action.newAddresses?.includes(name));
+    const addedIps = this.#unservedIps(action).filter((ip) => ipsOf(untried).includes(ip));
+    const launcher = new Launcher({
+      optionsOf,
+      prefix,
+      logLimitBytes: logLimitBytes(action),
+      addedIps,
+    });
     const outcome = await this.#startOwnServer(action, launcher);
     if (outcome.status !== 0 && !DEGRADED.has(outcome.status)) return outcome;
     this.#unready.delete(keyOf(action));
+    this.#servedIps.set(keyOf(action), site.ips);
     await noteStartedServer(optionsOf(new Setup(null, action.signal, prefix), action.signal));
     if (outcome.status === 0) this.#outside.beginSearch(subject);
     return outcome;
@@ -246,6 +257,10 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     const fit = await this.#judgeFit(action);
     const required = recordOf(action)?.needs?.filter(({ isRequired }) => isRequired) ?? [];
     if (fit.status !== 0) return fit;
+    if (this.#applications.runs(action)) {
+      const options = this.#dataOptions(action, await this.#setupOutsideStart(action));
+      await refuseOpenAt(this.#unservedIps(action), options);
+    }
     const sorting = await this.#installations.sorting(this.#siteOf(action), candidateOf(action));
     return sorting.status === 0
       ? judgeMissing(await this.#installations.missing(this.#siteOf(action), required))
@@ -416,6 +431,11 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     return await judgeOwners(recordOf(action)?.fileOwners ?? [], this.#service);
   }
 
+  #unservedIps(action: ServiceAction): readonly string[] {
+    const served = this.#servedIps.get(keyOf(action)) ?? [];
+    return this.#siteOf(action).ips.filter((ip) => !served.includes(ip));
+  }
+
   #stampOptions(action: ServiceAction, setup: Setup): StampOptions {
     const records = recordsOf(action);
     return {
@@ -446,6 +466,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
   }
 
   protected override async onAdopt(action: ServiceAction, note: unknown): Promise<Outcome> {
+    this.#servedIps.set(keyOf(action), this.#siteOf(action).ips);
     const outcome = await this.#applications.adopt(...this.#asApplication(action), note);
     if (outcome.status === 0 || outcome.code === 'APPLICATION_EXITED')
       this.#outside.beginSearch(this.#subjectOf(action));
@@ -535,13 +556,21 @@ function storageOf({ resources, parameters }: ServiceAction): string {
 }
 
 function placeOf({ group, name, needs, resources, parameters }: Resource) {
-  const addresses = withNeeds(resources, needs)
-    .filter(({ type }) => type === 'floating-ip')
-    .map((resource) => String(resource.parameters['address']));
-  const ips = addresses.flatMap((address) => parseCidr(address)?.address ?? []);
+  const needed = withNeeds(resources, needs);
+  const [addresses, ips] = [addressesOf(needed), ipsOf(needed)];
   const endpoints = ips.map((ip) => `${ip.includes(':') ? `[${ip}]` : ip}:${parameters.port}`);
   const run = `/run/holdfast.${group}/${name}`;
   const cache = `/var/cache/holdfast.${group}/${name}`;
   const { directory, port } = parameters;
   return { directory, port, group, run, cache, addresses, ips, endpoints };
+}
+
+function addressesOf(resources: Resource['resources']): readonly string[] {
+  return resources
+    .filter(({ type }) => type === 'floating-ip')
+    .map((resource) => String(resource.parameters['address']));
+}
+
+function ipsOf(resources: Resource['resources']): readonly string[] {
+  return addressesOf(resources).flatMap((address) => parseCidr(address)?.address ?? []);
 }
