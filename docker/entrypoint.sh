@@ -6,9 +6,11 @@
 set -eu
 
 user="${HOLDFAST_USER:-holdfast}"
-if [ "$(id -u)" != 0 ] || [ "$user" = root ]; then
-  exec tini -- "$@"
-fi
+[ "$(id -u)" = 0 ] || exec tini -- "$@"
+
+# The daemon refuses directories that another user can change.
+chown -R "$user": /run/holdfast /var/lib/holdfast
+[ "$user" != root ] || exec tini -- "$@"
 
 # What a node asks of the kernel: addresses and packet filter, announcements, a high priority, and protection from a
 # lack of memory.
@@ -21,6 +23,5 @@ for one in $wanted; do
   fi
 done
 
-chown -R "$user": /run/holdfast /var/lib/holdfast
 exec setpriv --reuid="$user" --regid="$user" --init-groups \
   --inh-caps="-all$kept" --ambient-caps="-all$kept" --bounding-set="-all$kept" -- tini -- "$@"
