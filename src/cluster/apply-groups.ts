@@ -4,7 +4,6 @@
  */
 
 import { accept, acceptGroup, type GroupRule, type Rule, refuse, without } from './apply-result.ts';
-import { withBareTimeoutsCorrected } from './bare-timeouts.ts';
 import type { CommandOf } from './command.ts';
 import { withDataOfDefinition } from './data-past.ts';
 import type { GroupDefinition } from './definition.ts';
@@ -83,7 +82,8 @@ export const deleteGroup: GroupRule<'delete-group'> = (state, group, { group: na
   const defined = { revision, definition };
   const records = state.level >= BASE_LEVEL && { serviceData: group.serviceData ?? [] };
   const leftovers = group.abandoned && { abandoned: group.abandoned };
-  const past = { leftClean, fencedEpoch, diskWriters, ...records, ...leftovers };
+  const doubts = group.bareTimeoutsMs && { bareTimeoutsMs: group.bareTimeoutsMs };
+  const past = { leftClean, fencedEpoch, diskWriters, ...records, ...leftovers, ...doubts };
   const restorable = [...state.restorable, { ...defined, past }].slice(-RESTORABLE_LIMIT);
   const after = { ...state, groups: without(state.groups, name), deleted, restorable };
   return accept(after, { event: 'deleted', group: name, epoch, detail: `by ${by}`, defined });
@@ -133,7 +133,7 @@ function redefined(
     failures: [],
     pending: null,
   });
-  return level < BASE_LEVEL ? after : withAddedAddresses(before, withBareTimeoutsCorrected(after));
+  return level < BASE_LEVEL ? after : withAddedAddresses(before, after);
 }
 
 /** The past of a disk stays as long as a rollback can bring the disk back. */

@@ -84,11 +84,11 @@ export const setLevel: Rule<'set-level'> = (state, command) => {
   }
   if (level <= state.level) return accept(state);
   const beginsRecords = state.level < BASE_LEVEL && level >= BASE_LEVEL;
-  const recorded = beginsRecords ? mapValues(state.groups, withFirstDataEntries) : state.groups;
-  const beginsUnits = state.level < UNIT_LEVEL && level >= UNIT_LEVEL;
-  const groups = beginsUnits ? mapValues(recorded, withBareTimeoutsNoted) : recorded;
+  const groups = beginsRecords ? mapValues(state.groups, withFirstDataEntries) : state.groups;
   const raised = { ...state, ...distinctionAt(state, command), level, groups };
-  return accept(raised, { event: 'level', detail: `${level}` });
+  const beginsUnits = state.level < UNIT_LEVEL && level >= UNIT_LEVEL;
+  const line = { event: 'level', detail: `${level}` } as const;
+  return accept(beginsUnits ? withBareTimeoutsNoted(raised) : raised, line);
 };
 
 export const forgetFailures: Rule<'forget-failures'> = (state, command) => {

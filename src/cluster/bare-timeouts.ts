@@ -2,7 +2,8 @@
  * Finds timeouts that were meant as seconds. Releases below `UNIT_LEVEL` read `stop-timeout: 120` as 120 ms, and the
  * log holds only the number. Such a group serves well, until a stop kills its program or a start runs out of time.
  *
- * The values stay, because nobody knows what was meant. A group that was defined with units is not judged.
+ * The values stay, because nobody knows what was meant. The entry that raises the level notes them, also those that
+ * only a rollback would bring back. Any other value has come with its unit, and is not judged.
  */
 import type { GroupId, Millis } from '../lib/ids.ts';
 import type { GroupDefinition } from './definition.ts';
@@ -22,37 +23,63 @@ function looksLikeSeconds(ms: Millis): boolean {
   return ms < 1_000 || (ms < 10_000 && ms % 600 === 0 && ms % 1_000 !== 0);
 }
 
-function doubtfulIn(definition: GroupDefinition): readonly Timeout[] {
-  const all = definition.resources.flatMap((resource): Timeout[] => [
-    { key: 'stop-timeout', of: resource.name, ms: resource.stopTimeoutMs },
-    { key: 'start-timeout', of: resource.name, ms: resource.startTimeoutMs },
-    { key: 'monitor-timeout', of: resource.name, ms: resource.monitorTimeoutMs },
-  ]);
-  all.push({ key: 'disk-timeout', of: definition.group, ms: policyOf(definition).diskTimeoutMs });
-  return all.filter(({ ms }) => looksLikeSeconds(ms));
+function timeoutsIn(definition: GroupDefinition): readonly Timeout[] {
+  return [
+    ...definition.resources.flatMap((resource): Timeout[] => [
+      { key: 'stop-timeout', of: resource.name, ms: resource.stopTimeoutMs },
+      { key: 'start-timeout', of: resource.name, ms: resource.startTimeoutMs },
+      { key: 'monitor-timeout', of: resource.name, ms: resource.monitorTimeoutMs },
+    ]),
+    { key: 'disk-timeout', of: definition.group, ms: policyOf(definition).diskTimeoutMs },
+  ];
+}
+
+function noteAbout(definitions: readonly GroupDefinition[]): Pick<GroupState, 'bareTimeoutsMs'> {
+  const values = new Set(definitions.flatMap(timeoutsIn).map(({ ms }) => ms));
+  const bareTimeoutsMs = [...values].filter(looksLikeSeconds);
+  return bareTimeoutsMs.length === 0 ? {} : { bareTimeoutsMs };
 }
 
 /** For the entry that raises the level to `UNIT_LEVEL`. */
-export function withBareTimeoutsNoted(group: GroupState): GroupState {
-  const definitions = [group.definition, ...(group.pending ? [group.pending.definition] : [])];
-  return definitions.flatMap(doubtfulIn).length > 0 ? { ...group, hadBareTimeouts: true } : group;
+export function withBareTimeoutsNoted(state: ClusterState): ClusterState {
+  const groups = Object.entries(state.groups).map(([name, group]) => {
+    const versions = [group, group.pending ?? group, ...group.revisions];
+    return [name, { ...group, ...noteAbout(versions.map(({ definition }) => definition)) }];
+  });
+  const restorable = state.restorable.map((deleted) => ({
+    ...deleted,
+    past: { ...deleted.past, ...noteAbout([deleted.definition]) },
+  }));
+  return { ...state, groups: Object.fromEntries(groups), restorable };
 }
 
-/** For a new definition. After the correction, a short timeout can only have come with its unit. */
-export function withBareTimeoutsCorrected(group: GroupState): GroupState {
-  const { hadBareTimeouts, ...corrected } = group;
-  return hadBareTimeouts && doubtfulIn(group.definition).length === 0 ? corrected : group;
+function isDoubtful({ level }: ClusterState, group: GroupState, ms: Millis): boolean {
+  return level < UNIT_LEVEL ? looksLikeSeconds(ms) : group.bareTimeoutsMs?.includes(ms) === true;
 }
 
-function doubtful({ level }: ClusterState, group: GroupState): readonly Timeout[] {
-  return level < UNIT_LEVEL || group.hadBareTimeouts ? doubtfulIn(group.definition) : [];
+/** The definition by which the group stops where no command can be refused, as at a shutdown of its node. */
+export function withStopTimeoutsAsMeant(state: ClusterState, group: GroupState): GroupDefinition {
+  const { definition } = group;
+  if (!definition.resources.some(({ stopTimeoutMs }) => isDoubtful(state, group, stopTimeoutMs)))
+    return definition;
+  const resources = definition.resources.map((resource) =>
+    isDoubtful(state, group, resource.stopTimeoutMs)
+      ? { ...resource, stopTimeoutMs: resource.stopTimeoutMs * 1_000 }
+      : resource,
+  );
+  return { ...definition, resources };
+}
+
+function doubtful(state: ClusterState, group: GroupState): readonly Timeout[] {
+  return timeoutsIn(group.definition).filter(({ ms }) => isDoubtful(state, group, ms));
 }
 
 function describe(group: GroupId, [first]: readonly Timeout[]): string | null {
   if (first === undefined) return null;
   const { key, of, ms } = first;
   const place = of === group && key === 'disk-timeout' ? group : `${of} of ${group}`;
-  return `${place} has a ${key} of only ${ms} ms; apply \`${key}: ${ms}s\` if you meant seconds`;
+  const remedy = `apply \`${key}: ${ms}s\` if you meant seconds, or else any other value`;
+  return `${place} has a ${key} of only ${ms} ms; ${remedy}`;
 }
 
 /** Names the first such timeout and the remedy. Null: the group has none. */

@@ -169,6 +169,8 @@ const dataPastFields = {
   diskWriters: list(diskWritersSchema),
   /** For the present and the removed services (`data-past.ts`). Missing: there are none, or the level is too low. */
   serviceData: list(serviceDataSchema).optional(),
+  /** These values of timeouts were probably written without a unit (`bare-timeouts.ts`). Missing: none. */
+  bareTimeoutsMs: list(finite).optional(),
   /** Only release 0.2.0 adds to this, or reads it (`level-2-edits.ts`). */
   abandoned: table(fields({ node: name, epoch })).optional(),
 };
@@ -248,12 +250,14 @@ export const groupStateSchema = fields({
   }).optional(),
   /** The last edit has failed. The next definition removes this. */
   failedEdit: failedEditSchema.optional(),
-  /** It had a doubtful timeout when durations began to need a unit (`bare-timeouts.ts`). */
-  hadBareTimeouts: z.literal(true).optional(),
   /** By resource, for the current epoch. Missing: none. */
   orders: table(resourceOrderSchema).optional(),
   /** By container: why its data would stay behind (`stranded-data.ts`). Missing: none. */
   strandedData: table(fields({ epoch, reason: text })).optional(),
+  /** By container: its last launch, and the oldest build that may still start (`images.ts`). Missing: none. */
+  images: table(
+    fields({ parameters: fields({ image: text }), node: name, builtMs: finite, oldestMs: finite }),
+  ).optional(),
   /** The resources in maintenance. */
   unmanaged: list(name),
   /** An operator wants only this resource and what it needs (`up-to.ts`). */

@@ -91,6 +91,15 @@ export type DataRecords = {
   restartFinding(resource: string): string | null;
   /** The mount points of the groups that this one runs `with`. Data on them move with this group too. */
   mountsBeside?(): readonly string[];
+  /** For containers: no image of this name may start if it was built before this time (`cluster/images.ts`). */
+  oldestImageMs?(resource: string, image: string): number;
+  /** Resolves when the log knows of the launch. It throws as `commit` does. */
+  commitImage?(
+    resource: string,
+    image: string,
+    builtMs: number,
+    signal: AbortSignal,
+  ): Promise<void>;
 };
 
 export type Progress = {
@@ -194,6 +203,8 @@ export type ResourceAgent = {
    * a lease, and so does its timeout.
    */
   suspendsStart?(definition: ResourceDefinition, context: Omit<ActionContext, 'signal'>): boolean;
+  /** Its commands may set something up outside their cgroup, such as a virtual machine. No freeze reaches that. */
+  readonly mayActOutside?: true;
   /** Class `address` only: restores what has vanished, while the group serves. Default: `start`. */
   repair?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   monitor(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;

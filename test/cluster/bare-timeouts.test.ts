@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { bareTimeoutIn } from '../../src/cluster/bare-timeouts.ts';
+import { bareTimeoutIn, withStopTimeoutsAsMeant } from '../../src/cluster/bare-timeouts.ts';
 import type { ResourceDefinition } from '../../src/cluster/definition.ts';
 import { UNIT_LEVEL } from '../../src/cluster/level.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
@@ -57,7 +57,7 @@ it('a timeout that was written with its unit is not doubted', () => {
   });
 });
 
-it('the doubt ends with the correction, and not with another edit', () => {
+it('the doubt ends with another value, and returns with the old one', () => {
   const withStopTimeout = (state: ClusterState, stopTimeoutMs: number) =>
     applyAll(state, {
       kind: 'define-group',
@@ -71,6 +71,31 @@ it('the doubt ends with the correction, and not with another edit', () => {
     });
   const older = serving(UNIT_LEVEL - 1, { stopTimeoutMs: 120 });
   const upgraded = applyAll(older, { kind: 'set-level', level: UNIT_LEVEL });
-  expect(judged(withStopTimeout(upgraded, 500)).alerts).toBe(true);
-  expect(judged(withStopTimeout(withStopTimeout(upgraded, 1_000), 500)).alerts).toBe(false);
+  const corrected = withStopTimeout(upgraded, 500);
+  const reverted = withStopTimeout(corrected, 120);
+  expect([corrected, reverted].map((state) => judged(state).alerts)).toEqual([false, true]);
+  const meantIn = (state: ClusterState) =>
+    withStopTimeoutsAsMeant(state, assertDefined(state.groups['web'], 'the group')).resources;
+  expect([corrected, reverted].map(meantIn)).toMatchObject([
+    [{ stopTimeoutMs: 500 }],
+    [{ stopTimeoutMs: 120_000 }],
+  ]);
+});
+
+it('a group that was deleted before the upgrade is doubted when it is restored', () => {
+  const resources = [{ ...resource('app', 'application'), stopTimeoutMs: 120 }];
+  const define = {
+    kind: 'define-group',
+    definition: { ...definition('old'), resources },
+    expectedRevision: 0,
+    by: 'op',
+  } as const;
+  const state = applyAll(
+    founded,
+    define,
+    { kind: 'delete-group', group: 'old', by: 'op' },
+    { kind: 'set-level', level: UNIT_LEVEL },
+    define,
+  );
+  expect(bareTimeoutIn(state, assertDefined(state.groups['old'], 'the group'))).toMatch(/120 ms/);
 });

@@ -105,19 +105,30 @@ describe('a place on the network', () => {
 });
 
 describe('a data directory that is not its own', () => {
-  test('control: one that other users can write only causes a warning', async () => {
+  test('one that other users can write stops only the first start of a privileged daemon', async () => {
     const own = await workspace();
     onTestFinished(() => own.down());
     const data = own.config.dataOf('node1');
     chmodSync(data, 0o777);
-    own.startDaemon('node1');
-    const waiting = { what: 'it answers', limitMs: PATIENCE_MS, intervalMs: 50 };
-    await until(
-      () => own.status('node1'),
-      waiting,
-      () => own.logs(),
-    );
-    expect(own.logOf('node1')).toContain(`let only root write to ${data}`);
+    const refused = own.startDaemon('node1');
+    await once(refused, 'close');
+    expect(own.logOf('node1')).toContain(`another user can change ${data}`);
+
+    const answers = () => {
+      own.startDaemon('node1');
+      const waiting = { what: 'it answers', limitMs: PATIENCE_MS, intervalMs: 50 };
+      return until(
+        () => own.status('node1'),
+        waiting,
+        () => own.logs(),
+      );
+    };
+    chmodSync(data, 0o700);
+    await answers();
+    own.daemon('node1').kill('SIGTERM');
+    await once(own.daemon('node1'), 'close');
+    chmodSync(data, 0o777);
+    await answers();
   });
 
   test('of another cluster: nothing of it is lost', async () => {

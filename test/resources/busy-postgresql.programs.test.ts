@@ -14,8 +14,8 @@ provide(POSTGRESQL);
 /** With this start timeout, a busy application has no time left. */
 const IMPATIENT = { startTimeoutMs: 0 };
 
-async function database() {
-  const service = await runService('postgresql', postgresql);
+async function database(program = postgresql) {
+  const service = await runService('postgresql', program);
   const data = `${service.directory}/data`;
   const psql = `${AS_POSTGRES.join(' ')} ${service.run}+bin/psql -Xh ${service.run}`;
   const postmaster = () => readFileSync(`${data}/postmaster.pid`, 'utf8').split('\n')[0] ?? '';
@@ -36,7 +36,13 @@ describe('the type postgresql', { timeout: 120_000 }, () => {
   });
 
   it('is busy in its own recovery, suspect without progress, and well afterwards', async () => {
-    const { directory, data, act, postmaster, child } = await database();
+    // Only a server that Holdfast has not started recovers by itself.
+    const inspect: typeof postgresql.inspect = async (...call) => {
+      const { audit: _, ...inspection } = await postgresql.inspect(...call);
+      return inspection;
+    };
+    const program = { ...postgresql, launchOptions: async () => [], inspect };
+    const { directory, data, act, postmaster, child } = await database(program);
     const before = postmaster();
     // The recovery reads this file, and waits while it is an empty pipe.
     const gate = `${data}/pg_logical/replorigin_checkpoint`;

@@ -33,6 +33,9 @@ const LACKS: readonly (string | null)[] = [
   'COMMAND_NOT_FOUND',
   'DEVICE_NOT_FOUND',
   'DISK_NOT_FOUND',
+  'IMAGE_MISSING',
+  'IMAGE_OUTDATED',
+  'IMAGE_PULLING',
   'OCF_AGENT_MISSING',
   'PATH_NOT_TRUSTED',
   'SERVICE_ACCOUNT_UNFIT',
@@ -45,7 +48,11 @@ const LACKS: readonly (string | null)[] = [
   'USER_UNKNOWN',
 ];
 
-const UNMAPPED = 'CONTAINER_VOLUME_UNMAPPED';
+/** The fault is in the definition, so it does not help that another node knows nothing of it yet. */
+const OF_DEFINITION: readonly (string | null)[] = [
+  'CONTAINER_VOLUME_UNMAPPED',
+  'SERVICE_WITHOUT_LOGIN',
+];
 
 export async function checkNextStart(
   runtime: Runtime,
@@ -59,8 +66,8 @@ export async function checkNextStart(
     wanted === undefined ? null : lackFor(runtime, group, wanted),
   ]);
   if (lack === null) return { kind: 'next-start', refusal };
-  // The fault is in the definition, so it does not help that another node has not pulled the image yet.
-  if (lack.code === UNMAPPED) return { kind: 'next-start', refusal: refusal ?? lack.text };
+  if (OF_DEFINITION.includes(lack.code))
+    return { kind: 'next-start', refusal: refusal ?? lack.text };
   return { kind: 'next-start', refusal, lack: lack.text };
 }
 
@@ -137,7 +144,7 @@ async function lackFor(
   ]);
   const critical = outcomes.filter(({ resource }) => asked.some(({ name }) => name === resource));
   const lack =
-    outcomes.find(({ code }) => code === UNMAPPED) ??
+    outcomes.find(({ code }) => OF_DEFINITION.includes(code)) ??
     [...critical, ...missing].find(({ code }) => LACKS.includes(code));
   if (lack === undefined) return null;
   return { code: lack.code, text: clipped(`${lack.resource}: ${lack.code}: ${lack.detail}`) };

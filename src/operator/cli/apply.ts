@@ -6,6 +6,7 @@ import { checkGroupsFile, type WantedGroups } from '../../config/groups-file.ts'
 import { valueAt } from '../../config/shape.ts';
 import { readConfigText, Source } from '../../config/source.ts';
 import { changedValues } from '../../config/written.ts';
+import { hasCode } from '../../lib/error.ts';
 import { describeDisks, knownDisks } from '../../linux/disk/block-device.ts';
 import type { Answer, ApplyAnswer, MemberStatus } from '../api/operator.ts';
 import { awaitResult, type WaitOptions } from './await-result.ts';
@@ -14,6 +15,7 @@ import { EXIT, type ExitCode } from './exit-codes.ts';
 import { type Goal, groupsFollowFile, groupsVanish, unlessRefused } from './goals.ts';
 import { renderFaults } from './render-faults.ts';
 import { paint, type Terminal } from './terminal.ts';
+import { waitFor } from './wait-for.ts';
 
 export type ApplyOptions = WaitOptions & {
   readonly file?: string;
@@ -95,6 +97,15 @@ async function warnOfMissingDisks(context: CommandContext, { groups, volumes = [
   if (lines.length > 0) context.progress([...lines, describeDisks(disks)].join('\n'));
 }
 
+/** Null while an owner pulls a new image, which it must see before it stops the old container. */
+function tryOut(context: CommandContext, path: string, body: object) {
+  return context.client.post<ApplyAnswer>(path, { ...body, dryRun: true }).catch((error) => {
+    if (!hasCode(error, 'IMAGE_PULLING')) throw error;
+    context.progress('waiting for the pull of an image');
+    return null;
+  });
+}
+
 /**
  * Asks twice: first as a dry run, to print the changes, and then to make them. Then waits for `groups`,
  * except for those that are `unready`.
@@ -106,7 +117,7 @@ async function make(
   { groups, unready = [] }: { groups: readonly string[]; unready?: readonly string[] },
   { yes = false, dryRun = false, ...options }: ApplyOptions,
 ): Promise<ExitCode> {
-  const asked = await context.client.post<ApplyAnswer>(path, { ...body, dryRun: true });
+  const asked = await waitFor(context, () => tryOut(context, path, body), options.timeout);
   const { changes } = asked.data;
   const { terminal } = context;
   if (!context.json) context.print(renderChanges(terminal, asked));

@@ -90,8 +90,8 @@ does anything; in a script, pass --yes. It never touches the data on the disks.
 
 To change a node's address, add the new address to the machine first, and remove the old one last.
 The command waits until the groups in the file are served. An edit of a serving group that fails is
-rolled back, except for a changed program, which may have converted the data. A group that was down
-keeps its new definition. --rollback restores the previous one.`,
+rolled back, except for a changed program, which may have converted the data. A group that was
+down keeps its new definition. --rollback restores the previous one.`,
   show: `Timeouts and policy settings with their default values are left out. To edit a group:
 
   holdfast show db > db.yaml && editor db.yaml && holdfast apply -f db.yaml`,
@@ -153,8 +153,8 @@ an upgrade to a new major version, or a change of the files' owner. It deletes n
 Name the resource if the group has several services. The service must not be running.
 The command also clears the group's failures, and waits until an online group is served.
 
-With --collation, the data must stay the same, and PostgreSQL may be running. If its next start is on
-that node, it takes over the node's sorting rules. Rebuild the indexes before clients use them.
+With --collation, the data must stay the same, and PostgreSQL may be running. If its next start is
+on that node, it takes over the node's sorting rules. Rebuild the indexes before clients use them.
 
   holdfast data accept shop --because 'restored from the backup of Monday'
   holdfast data accept shop redis --empty

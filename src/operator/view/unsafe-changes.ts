@@ -39,7 +39,7 @@ type Restart = Pick<Change, 'edit'> & {
   readonly definition: GroupDefinition;
 };
 
-/** @throws HoldfastError RESTART_UNSAFE, SERVICE_RUNNING, ADDRESS_TAKEN */
+/** @throws HoldfastError RESTART_UNSAFE, IMAGE_PULLING, SERVICE_RUNNING, ADDRESS_TAKEN */
 export async function refuseUnsafeChanges(
   runtime: Runtime,
   changes: readonly Change[],
@@ -83,7 +83,9 @@ async function refuseUnsafeRestart(
     known ??
     faultOfContainers(group, edit && touchedBy(edit)) ??
     (await whyNodesRefuse(runtime, { group, definition, ...(edit && { edit }) }, meetsData));
-  if (detail !== null) throw new HoldfastError('RESTART_UNSAFE', { detail });
+  if (detail === null) return;
+  const code = detail.includes('IMAGE_PULLING') ? 'IMAGE_PULLING' : 'RESTART_UNSAFE';
+  throw new HoldfastError(code, { detail });
 }
 
 /** An edit that restarts nothing and replaces no program is rolled back if it fails. It can only strand a container. */
@@ -139,25 +141,17 @@ function successorOf(service: ResourceDefinition, before: Resources, after: Reso
   return sameName ?? (added.length === 1 ? added[0] : undefined);
 }
 
-/** @throws HoldfastError RESTART_UNSAFE, DURATION_WITHOUT_UNIT */
+/** @throws HoldfastError RESTART_UNSAFE */
 export function refuseResourceRestart(state: ClusterState, name: GroupId, resource: string): void {
   const group = groupOf(state, name);
   if (group === null) return;
-  refuseBareTimeouts(state, [name]);
   const stopping = dependentsOf(group, resource);
   const ofServices = includesService(group, stopping)
     ? whyRestartIsUnsafe(state, group, { except: ['edit', 'order', 'containers'] })
     : null;
-  const detail = ofServices ?? faultOfContainers(group, stopping);
+  const detail =
+    ofServices ?? faultOfContainers(group, stopping) ?? bareTimeoutOfRestart(state, group);
   if (detail !== null) throw new HoldfastError('RESTART_UNSAFE', { detail });
-}
-
-/** The remedy stops nothing, so even an order to stop waits for it. @throws HoldfastError DURATION_WITHOUT_UNIT */
-export function refuseBareTimeouts(state: ClusterState, names: readonly GroupId[]): void {
-  for (const group of names.map((name) => groupOf(state, name))) {
-    const detail = group?.phase === 'serving' ? bareTimeoutOfRestart(state, group) : null;
-    if (detail !== null) throw new HoldfastError('DURATION_WITHOUT_UNIT', { detail });
-  }
 }
 
 function includesService({ definition }: GroupState, names: readonly string[]): boolean {

@@ -11,7 +11,7 @@ export class SmallDisk {
   constructor(directory: string, megabytes: number) {
     this.directory = directory;
     mkdirSync(directory, { recursive: true });
-    must('mount', '-t', 'tmpfs', '-o', `size=${megabytes}M`, 'small', directory);
+    must('mount', '-t', 'tmpfs', '-o', `size=${megabytes}M,mode=755`, 'small', directory);
   }
 
   get freeBytes(): number {

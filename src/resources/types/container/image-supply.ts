@@ -7,16 +7,18 @@
 
 import type { Clock } from '../../../lib/clock.ts';
 import type { Millis } from '../../../lib/ids.ts';
+import { withDeadline } from '../../../linux/deadline.ts';
 import { run } from '../../../linux/process/run.ts';
 import { SingleFlight } from '../../../linux/single-flight.ts';
 import { OK, type Outcome } from '../../agent.ts';
 import { failed, outcomeOf } from '../../outcome.ts';
 import type { Engine } from './engines.ts';
-import { ASK_TIMEOUT_MS, type Inspector, lastOutput } from './inspection.ts';
+import { ASK_TIMEOUT_MS, type Image, type Inspector, lastOutput } from './inspection.ts';
 
 const KEEP_GOOD_MS: Millis = 30_000;
 const KEEP_BAD_MS: Millis = 3_000;
 const PULL_TIMEOUT_MS: Millis = 3_600_000;
+const PULL_WAIT_MS: Millis = 1_000;
 const PULL_PAUSE_MS: Millis = 60_000;
 
 type Options = {
@@ -30,11 +32,13 @@ type Options = {
 export class ImageSupply {
   /** What `Engine.info` printed last. */
   info = '';
-  /** What the image has declared when it was last found. */
-  volumes: readonly string[] = [];
+  /** The image as it was last found. */
+  found: Image = { volumes: [], builtMs: 0 };
   readonly #options: Options;
   readonly #flights = new SingleFlight<Outcome>();
   #last: Outcome | null = null;
+  /** The pull of `obtain`, until a caller has heard its result. */
+  #awaited: Promise<Outcome> | null = null;
   #nextLookMs: Millis = 0;
   #nextPullMs: Millis = 0;
 
@@ -60,10 +64,28 @@ export class ImageSupply {
   /** Reads the image again, because its tag may have moved since the last check. Pulls nothing. */
   async inspect(): Promise<Outcome> {
     const { inspector, image } = this.#options;
-    const volumes = await inspector.imageVolumes(image);
-    if (volumes === null) return failed('IMAGE_MISSING', image);
-    this.volumes = volumes;
+    const found = await inspector.image(image);
+    if (found === null) return failed('IMAGE_MISSING', image);
+    this.found = found;
     return OK;
+  }
+
+  /** Before an edit stops the old container: pulls a missing image, and says so if that takes a while. */
+  async obtain(): Promise<Outcome> {
+    const { clock, image } = this.#options;
+    const present = await this.inspect();
+    if (present.status === 0) return present;
+    this.#awaited ??= this.#pull();
+    const pulling = this.#awaited;
+    const late = () => failed('IMAGE_PULLING', image);
+    const outcome = await withDeadline({
+      clock,
+      timeoutMs: PULL_WAIT_MS,
+      work: () => pulling,
+      late,
+    });
+    if (outcome.code !== 'IMAGE_PULLING') this.#awaited = null;
+    return outcome;
   }
 
   forget(): void {
@@ -97,7 +119,10 @@ export class ImageSupply {
         return await this.inspect();
       });
       this.#nextPullMs = clock.now() + PULL_PAUSE_MS;
-      if (outcome.status === 0) this.#last = OK;
+      if (outcome.status === 0) {
+        this.#last = OK;
+        this.#awaited = null;
+      }
       log(outcome.status === 0 ? `pulled ${image}` : `cannot pull ${image}: ${outcome.detail}`);
       return outcome;
     });
