@@ -93,6 +93,9 @@ test('the correction restarts nothing, and the next move stops the application c
   await stage.daemons.whole();
   expect(await apply('120s', '5s')).toMatchObject({ status: 0 });
   expect(await story(2)).toBe('start');
+  await stage.waitForGroup('web', 'may go to node3', ({ preflight }) =>
+    preflight.some(({ node, eligible }) => node === 'node3' && eligible),
+  );
   await stage.ok(3, 'holdfast move web node3');
   expect(await story(2)).toBe('start\nclean stop');
 });
