@@ -32,7 +32,6 @@ import { refuseVolumeConflict } from './claims/first-level.ts';
 import { refuseConflict } from './claims/rule.ts';
 import type { Command, CommandEnvelope } from './command.ts';
 import { lastServed, repair, report, resumed, withLine } from './history.ts';
-import { recordImage } from './images.ts';
 import { inheritInitiators, setInitiators } from './initiators.ts';
 import { BASE_LEVEL, isTooNew, levelNeeded } from './level.ts';
 import { abandon } from './level-2-edits.ts';
@@ -118,7 +117,6 @@ const GROUP_RULES: { readonly [K in GroupCommand['kind']]: GroupRule<K> } = {
   'record-data': recordData,
   'stamp-data': stampData,
   'judge-restart': judgeRestart,
-  'record-image': recordImage,
   'accept-data': acceptData,
   'mirror-create': mirrors.createMirror,
   'mirror-alone': mirrors.goAlone,

@@ -57,19 +57,6 @@ function isDoubtful({ level }: ClusterState, group: GroupState, ms: Millis): boo
   return level < UNIT_LEVEL ? looksLikeSeconds(ms) : group.bareTimeoutsMs?.includes(ms) === true;
 }
 
-/** The definition by which the group stops where no command can be refused, as at a shutdown of its node. */
-export function withStopTimeoutsAsMeant(state: ClusterState, group: GroupState): GroupDefinition {
-  const { definition } = group;
-  if (!definition.resources.some(({ stopTimeoutMs }) => isDoubtful(state, group, stopTimeoutMs)))
-    return definition;
-  const resources = definition.resources.map((resource) =>
-    isDoubtful(state, group, resource.stopTimeoutMs)
-      ? { ...resource, stopTimeoutMs: resource.stopTimeoutMs * 1_000 }
-      : resource,
-  );
-  return { ...definition, resources };
-}
-
 function doubtful(state: ClusterState, group: GroupState): readonly Timeout[] {
   return timeoutsIn(group.definition).filter(({ ms }) => isDoubtful(state, group, ms));
 }

@@ -269,14 +269,6 @@ export const commandSchema = z.discriminatedUnion('kind', [
   kind('stamp-data', { ...guard, resource: name, identity: text, stamp: dataStampSchema }),
   // The owner has found why a running service would not start again. Null: it would.
   kind('judge-restart', { ...guard, resource: name, unsafe: text.nullable() }),
-  // The owner is about to launch a container from an image that was built at this wall-clock time (`images.ts`).
-  kind('record-image', {
-    ...guard,
-    node: name,
-    resource: name,
-    parameters: fields({ image: text }),
-    builtMs: finite,
-  }),
   // An operator lets the next start of a service adopt other data, or create them if `mayBeEmpty`.
   kind('accept-data', {
     group: name,

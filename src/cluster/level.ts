@@ -52,7 +52,7 @@ export const UNIT_LEVEL = 4;
 /** From this level on, a record of data says how they sort text, and an operator can accept a node that differs. */
 export const COLLATION_LEVEL = 4;
 
-/** From this level on, a container may have `disposable`, and the log knows its image and its stranded data. */
+/** From this level on, a container may have `disposable`, and the log knows if its data would stay behind. */
 export const CONTAINER_LEVEL = 4;
 
 /** From this level on, a new cluster has an identity, and an older one records its keys (`identity.ts`). */
@@ -79,7 +79,6 @@ const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'mirror-copy': GENERATION_LEVEL,
   'mirror-generation': GENERATION_LEVEL,
   'mirror-grow': GENERATION_LEVEL,
-  'record-image': CONTAINER_LEVEL,
 };
 
 /** The fields that the older commands about a mirror have got with `GENERATION_LEVEL`. */

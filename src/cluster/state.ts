@@ -254,10 +254,6 @@ export const groupStateSchema = fields({
   orders: table(resourceOrderSchema).optional(),
   /** By container: why its data would stay behind (`stranded-data.ts`). Missing: none. */
   strandedData: table(fields({ epoch, reason: text })).optional(),
-  /** By container: its last launch, and the oldest build that may still start (`images.ts`). Missing: none. */
-  images: table(
-    fields({ parameters: fields({ image: text }), node: name, builtMs: finite, oldestMs: finite }),
-  ).optional(),
   /** The resources in maintenance. */
   unmanaged: list(name),
   /** An operator wants only this resource and what it needs (`up-to.ts`). */

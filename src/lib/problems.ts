@@ -1577,10 +1577,6 @@ export const PROBLEMS = {
       'map the path in `volumes`, or list it in `disposable`; if the container has run, copy its data first',
     lasts: true,
   },
-  IMAGE_OUTDATED: {
-    cause: 'the tag names an older image on this node than the one that has had the data',
-    remedy: 'pull the image on this node; to go back on purpose, apply its digest or another tag',
-  },
   IMAGE_PULLING: {
     cause: 'the owner is still pulling the new image, and the old container runs on meanwhile',
     remedy: 'repeat the request; `holdfast apply` does so by itself',

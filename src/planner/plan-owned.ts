@@ -1,6 +1,5 @@
 /** Rules for a group that has an owner: keep it, take it away, or move it off a node that must not have it. */
 
-import { withStopTimeoutsAsMeant } from '../cluster/bare-timeouts.ts';
 import type { Reason } from '../cluster/command.ts';
 import { formerDefinitions } from '../cluster/edit.ts';
 import { inMaintenance, memberOf, modeOf } from '../cluster/queries.ts';
@@ -66,7 +65,7 @@ export function planReleasing(input: PlannerInput, group: GroupState, owner: Nod
   if (verdict.kind === 'wait') return waiting('OWNER_STOPPING', why, verdict.untilMs);
   const { now, self: observer, leaderSinceMs, timeouts } = input;
   const askedMs = Math.max(ageOf(input, group.definition.group).changedMs, leaderSinceMs);
-  const dueMs = [withStopTimeoutsAsMeant(input.state, group), ...formerDefinitions(group)].reduce(
+  const dueMs = [group.definition, ...formerDefinitions(group)].reduce(
     (sumMs, definition) => sumMs + stopBudgetMs(definition, timeouts.leaseMs ?? 0),
     askedMs,
   );

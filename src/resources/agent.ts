@@ -91,15 +91,6 @@ export type DataRecords = {
   restartFinding(resource: string): string | null;
   /** The mount points of the groups that this one runs `with`. Data on them move with this group too. */
   mountsBeside?(): readonly string[];
-  /** For containers: no image of this name may start if it was built before this time (`cluster/images.ts`). */
-  oldestImageMs?(resource: string, image: string): number;
-  /** Resolves when the log knows of the launch. It throws as `commit` does. */
-  commitImage?(
-    resource: string,
-    image: string,
-    builtMs: number,
-    signal: AbortSignal,
-  ): Promise<void>;
 };
 
 export type Progress = {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { bareTimeoutIn, withStopTimeoutsAsMeant } from '../../src/cluster/bare-timeouts.ts';
+import { bareTimeoutIn } from '../../src/cluster/bare-timeouts.ts';
 import type { ResourceDefinition } from '../../src/cluster/definition.ts';
 import { UNIT_LEVEL } from '../../src/cluster/level.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
@@ -74,12 +74,6 @@ it('the doubt ends with another value, and returns with the old one', () => {
   const corrected = withStopTimeout(upgraded, 500);
   const reverted = withStopTimeout(corrected, 120);
   expect([corrected, reverted].map((state) => judged(state).alerts)).toEqual([false, true]);
-  const meantIn = (state: ClusterState) =>
-    withStopTimeoutsAsMeant(state, assertDefined(state.groups['web'], 'the group')).resources;
-  expect([corrected, reverted].map(meantIn)).toMatchObject([
-    [{ stopTimeoutMs: 500 }],
-    [{ stopTimeoutMs: 120_000 }],
-  ]);
 });
 
 it('a group that was deleted before the upgrade is doubted when it is restored', () => {

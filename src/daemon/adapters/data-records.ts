@@ -1,10 +1,8 @@
 /** Gives an agent the port `DataRecords`. It reads this node's replica, and proposes records in the action's epoch. */
-
 import type { Applied } from '../../cluster/apply.ts';
 import { clipped } from '../../cluster/apply-result.ts';
 import type { Command } from '../../cluster/command.ts';
 import { expectedData, unsafeRestartIn } from '../../cluster/data-past.ts';
-import { imageRunOf } from '../../cluster/images.ts';
 import { COLLATION_LEVEL, CONTAINER_LEVEL, PROGRAM_LEVEL } from '../../cluster/level.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import type { DataRecord } from '../../cluster/service-data.ts';
@@ -44,18 +42,6 @@ export function dataRecordsOf(
   const propose = (command: Command): void => {
     void log.submit(command, PROPOSAL_TIMEOUT_MS);
   };
-  const commit = async (command: Command, signal: AbortSignal): Promise<void> => {
-    let outcome: Applied | null = null;
-    while (outcome === null) {
-      signal.throwIfAborted();
-      outcome = await abortable(log.submit(command, PROPOSAL_TIMEOUT_MS), signal);
-    }
-    if (!outcome.ok) throw new HoldfastError(outcome.code, { detail: outcome.detail });
-  };
-  const imageRun = (resource: string, image: string) => {
-    const known = groupOf(log.state(), group);
-    return known === null ? undefined : imageRunOf(known, resource, image);
-  };
   const restartFinding = (resource: string): string | null => {
     const known = groupOf(log.state(), group);
     if (known !== null && isContainer(known, resource)) return strandedDataOf(known, resource);
@@ -73,15 +59,13 @@ export function dataRecordsOf(
       const before = expected(resource);
       if (before.kind === 'recorded' && !before.stamp?.seal && isEqual(before.record, record))
         return;
-      await commit({ kind: 'record-data', ...guard, node, resource, record }, signal);
-    },
-    oldestImageMs: (resource, image) => imageRun(resource, image)?.oldestMs ?? 0,
-    async commitImage(resource, image, builtMs, signal) {
-      const last = imageRun(resource, image);
-      if (log.state().level < CONTAINER_LEVEL) return;
-      if (last?.node === node && last.builtMs === builtMs) return;
-      const launch = { node, resource, parameters: { image }, builtMs };
-      await commit({ kind: 'record-image', ...guard, ...launch }, signal);
+      const command = { kind: 'record-data', ...guard, node, resource, record } as const;
+      let outcome: Applied | null = null;
+      while (outcome === null) {
+        signal.throwIfAborted();
+        outcome = await abortable(log.submit(command, PROPOSAL_TIMEOUT_MS), signal);
+      }
+      if (!outcome.ok) throw new HoldfastError(outcome.code, { detail: outcome.detail });
     },
     stamp(resource, identity, stamp) {
       propose({ kind: 'stamp-data', ...guard, resource, identity, stamp });

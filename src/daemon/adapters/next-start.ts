@@ -34,7 +34,6 @@ const LACKS: readonly (string | null)[] = [
   'DEVICE_NOT_FOUND',
   'DISK_NOT_FOUND',
   'IMAGE_MISSING',
-  'IMAGE_OUTDATED',
   'IMAGE_PULLING',
   'OCF_AGENT_MISSING',
   'PATH_NOT_TRUSTED',
@@ -106,8 +105,8 @@ async function refusalOfServices(
 }
 
 /**
- * What this node certainly lacks for the critical ones among these resources. The volumes of an optional container
- * count too, if the command changes that container. Null: nothing is known.
+ * What this node certainly lacks for the critical ones among these resources. An optional container counts too if the
+ * command changes it, because no rollback would bring it back. Null: nothing is known.
  */
 async function lackFor(
   runtime: Runtime,
@@ -142,10 +141,9 @@ async function lackFor(
     ),
     world.prerequisites?.ofCommands({ ...context, beside }, changed.length > 0 ? changed : asked),
   ]);
-  const critical = outcomes.filter(({ resource }) => asked.some(({ name }) => name === resource));
   const lack =
     outcomes.find(({ code }) => OF_DEFINITION.includes(code)) ??
-    [...critical, ...missing].find(({ code }) => LACKS.includes(code));
+    [...outcomes, ...missing].find(({ code }) => LACKS.includes(code));
   if (lack === undefined) return null;
   return { code: lack.code, text: clipped(`${lack.resource}: ${lack.code}: ${lack.detail}`) };
 }

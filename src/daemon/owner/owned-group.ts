@@ -20,7 +20,6 @@
  * Reference: src/lease/README.md, "Ownership and lease" and "Restart and disarm".
  */
 
-import { withStopTimeoutsAsMeant } from '../../cluster/bare-timeouts.ts';
 import type { Command, CommandOf } from '../../cluster/command.ts';
 import { criticalIn } from '../../cluster/critical.ts';
 import { withNeeds } from '../../cluster/dependencies.ts';
@@ -428,8 +427,7 @@ export class OwnedGroup extends Part<keyof Node> {
   }
 
   private edit(group: GroupState, now: Millis): void {
-    const meant = withStopTimeoutsAsMeant(this.node.replica.state, group);
-    const definition = runDefinition({ ...group, definition: meant });
+    const definition = runDefinition(group);
     const configured = resolveGroup(definition, this.context.node).resources;
     const resources = withTimeToStart(configured, group);
     this.changes.revision = group.revision;
@@ -826,7 +824,7 @@ export function contextOf(
     epoch: group.epoch,
     reason: group.reason,
     previousOwner: group.previousOwner,
-    resources: resolveGroup(withStopTimeoutsAsMeant(replica.state, group), config.node).resources,
+    resources: resolveGroup(group.definition, config.node).resources,
     ...volumeDirectoriesOf(replica.state, group.definition),
     predecessorFenced: false,
     lastEpoch: replica.state.lastEpoch,

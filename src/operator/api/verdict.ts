@@ -266,7 +266,6 @@ const UNFIT: readonly (string | null)[] = [
 const NO_LOST_STANDBY = [
   'PREFLIGHT_UNKNOWN',
   'IMAGE_MISSING',
-  'IMAGE_OUTDATED',
   'VOLUME_NOT_MOUNTED',
   'INITIATOR_CLASH',
   'MIRROR_LEG_STALE',

@@ -66,7 +66,11 @@ import {
 } from './next-start.ts';
 import { eventsOf } from './observe.ts';
 import { clusterStatus, groupsThatAreDown } from './status.ts';
-import { refuseResourceRestart, refuseUnsafeChanges } from './unsafe-changes.ts';
+import {
+  refuseBareTimeouts,
+  refuseResourceRestart,
+  refuseUnsafeChanges,
+} from './unsafe-changes.ts';
 import { witnessStatus } from './witness-status.ts';
 
 export type OperatorViewOptions = {
@@ -243,6 +247,10 @@ export class OperatorView implements Daemon {
     this.#order({ kind: 'clear-location-preference', group, by });
 
   readonly setMode: Daemon['setMode'] = async (subject, mode, by) => {
+    if (subject.kind === 'cluster' && mode === 'standby')
+      refuseBareTimeouts(this.#state, Object.keys(this.#state.groups));
+    if (subject.kind === 'group' && (mode === 'standby' || subject.upTo !== undefined))
+      refuseBareTimeouts(this.#state, [subject.group]);
     if (subject.kind === 'group' && subject.upTo !== undefined) {
       const { group, upTo: resource } = subject;
       if (mode === 'maintenance')

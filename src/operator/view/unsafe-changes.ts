@@ -141,17 +141,25 @@ function successorOf(service: ResourceDefinition, before: Resources, after: Reso
   return sameName ?? (added.length === 1 ? added[0] : undefined);
 }
 
-/** @throws HoldfastError RESTART_UNSAFE */
+/** @throws HoldfastError RESTART_UNSAFE, DURATION_WITHOUT_UNIT */
 export function refuseResourceRestart(state: ClusterState, name: GroupId, resource: string): void {
   const group = groupOf(state, name);
   if (group === null) return;
+  refuseBareTimeouts(state, [name]);
   const stopping = dependentsOf(group, resource);
   const ofServices = includesService(group, stopping)
     ? whyRestartIsUnsafe(state, group, { except: ['edit', 'order', 'containers'] })
     : null;
-  const detail =
-    ofServices ?? faultOfContainers(group, stopping) ?? bareTimeoutOfRestart(state, group);
+  const detail = ofServices ?? faultOfContainers(group, stopping);
   if (detail !== null) throw new HoldfastError('RESTART_UNSAFE', { detail });
+}
+
+/** The remedy stops nothing, so even an order to stop waits for it. @throws HoldfastError DURATION_WITHOUT_UNIT */
+export function refuseBareTimeouts(state: ClusterState, names: readonly GroupId[]): void {
+  for (const group of names.map((name) => groupOf(state, name))) {
+    const detail = group?.phase === 'serving' ? bareTimeoutOfRestart(state, group) : null;
+    if (detail !== null) throw new HoldfastError('DURATION_WITHOUT_UNIT', { detail });
+  }
 }
 
 function includesService({ definition }: GroupState, names: readonly string[]): boolean {

@@ -239,12 +239,6 @@ export const WORST_CASES: Cases = {
   'set-level': [[unrecorded, { level: FEATURE_LEVEL }]],
   'record-data': [[recording, { ...service, expectedEpoch: 2, node: 'n2', record }]],
   'stamp-data': [[recorded, { ...service, expectedEpoch: 2, identity: '7', stamp: { atMs: 1 } }]],
-  'record-image': [
-    [
-      recorded,
-      { ...service, expectedEpoch: 2, node: 'n2', parameters: { image: 'shop:1' }, builtMs: 7 },
-    ],
-  ],
   'judge-restart': [[recorded, { ...service, expectedEpoch: 2, unsafe: 'a local tablespace' }]],
   edited: [[recorded, { ...editor, revision: 1, failure: null, hasLeftovers: false }]],
   'order-resource': [[servingData, { ...service, verb: 'restart', by }]],

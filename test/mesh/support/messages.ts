@@ -156,14 +156,6 @@ export function everyCommand(): readonly Command[] {
       by: 'operator',
     },
     { kind: 'set-level', level: 3 },
-    {
-      ...guard,
-      kind: 'record-image',
-      node: 'n1',
-      resource: 'box',
-      parameters: { image: 'shop:1' },
-      builtMs: 7,
-    },
     { ...guard, kind: 'judge-restart', resource: 'db', unsafe: 'a local tablespace' },
     { ...guard, kind: 'stamp-data', resource: 'db', identity: '7', stamp: { atMs: 9, seal: [8] } },
     {

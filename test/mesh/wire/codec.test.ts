@@ -78,7 +78,6 @@ const COMMAND_KINDS: Readonly<Record<Command['kind'], true>> = {
   'record-data': true,
   'stamp-data': true,
   'judge-restart': true,
-  'record-image': true,
   'accept-data': true,
   'mirror-create': true,
   'mirror-alone': true,

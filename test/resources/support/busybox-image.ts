@@ -11,7 +11,6 @@ export function busyboxImage(
   directory: string,
   script: string,
   volumes: readonly string[] = [],
-  created = '2027-01-01T00:00:00Z',
 ): string {
   const path = (name: string) => join(directory, name);
   mkdirSync(path('root/bin'), { recursive: true });
@@ -20,7 +19,6 @@ export function busyboxImage(
   const config = {
     architecture: process.arch === 'x64' ? 'amd64' : process.arch,
     os: 'linux',
-    created,
     config: {
       Cmd: ['/bin/sh', '-c', script],
       Volumes: Object.fromEntries(volumes.map((volume) => [volume, {}])),

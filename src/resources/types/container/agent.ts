@@ -88,7 +88,7 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   readonly checkPresent = this.verb(async (action) => {
     const [program = ''] = engineOf(action.parameters).info;
     if (!(await isInstalled(program))) return noProgram(program);
-    return await this.#judgeImage(action, this.#supply(action).obtain());
+    return await this.#judgeImage(action, 'obtain');
   });
 
   readonly checkNextStart = this.verb(async (action) => {
@@ -107,10 +107,12 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     if (outcome.status !== 0) return outcome;
     // Without a client, these are the frozen processes of a start that came too late.
     if (inhabited) await this.#seal(action);
-    const image = await this.#supply(action).check();
+    const supply = this.#supply(action);
+    const image = await supply.check();
+    if (image.status !== 0) return image;
     // A start would otherwise have to ask what an earlier daemon has left.
-    if (image.status === 0) this.#watch(action).glance(action);
-    return await this.#judgeImage(action, Promise.resolve(image));
+    this.#watch(action).glance(action);
+    return await judgeVolumes(supply.volumes, action);
   }
 
   protected override onPrepare(action: ContainerAction): Promise<Outcome> {
@@ -231,25 +233,12 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     });
   }
 
-  /** Judges the image that this look of its supply finds. */
-  async #judgeImage(action: ContainerAction, look: Promise<Outcome>): Promise<Outcome> {
-    const { dataRecords, name, parameters, signal } = action;
-    const present = await abortable(look, signal);
-    if (present.status !== 0) return present;
-    const { volumes, builtMs } = this.#supply(action).found;
-    if (builtMs < (dataRecords?.oldestImageMs?.(name, parameters.image) ?? 0))
-      return failed('IMAGE_OUTDATED', `a later build of the image of ${name} has had the data`);
-    return await abortable(judgeVolumes(volumes, action), signal);
-  }
-
-  /** Judges the image that the tag names at this moment, and tells the log of its launch. */
-  async #admitImage(action: ContainerAction): Promise<Outcome> {
-    const { dataRecords, name, parameters, signal } = action;
+  /** Judges the image that the tag names at this moment. */
+  async #judgeImage(action: ContainerAction, how: 'inspect' | 'obtain'): Promise<Outcome> {
     const supply = this.#supply(action);
-    const verdict = await this.#judgeImage(action, supply.inspect());
-    if (verdict.status === 0)
-      await dataRecords?.commitImage?.(name, parameters.image, supply.found.builtMs, signal);
-    return verdict;
+    const image = await abortable(supply[how](), action.signal);
+    if (image.status !== 0) return image;
+    return await abortable(judgeVolumes(supply.volumes, action), action.signal);
   }
 
   /** Waits for the container's end. If the engine refuses, the kernel brings the usual signal. */
@@ -274,7 +263,10 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     const watch = this.#watch(action);
     const secured = await abortable(watch.secure(action), action.signal);
     if (secured.status !== 0) return secured;
-    const [verdict] = await Promise.all([this.#admitImage(action), this.#remove(action)]);
+    const [verdict] = await Promise.all([
+      this.#judgeImage(action, 'inspect'),
+      this.#remove(action),
+    ]);
     if (verdict.status !== 0) return verdict;
     await abortable(checkVolumes(action), action.signal);
     await writeFiles(place, {

@@ -13,7 +13,7 @@ import { SingleFlight } from '../../../linux/single-flight.ts';
 import { OK, type Outcome } from '../../agent.ts';
 import { failed, outcomeOf } from '../../outcome.ts';
 import type { Engine } from './engines.ts';
-import { ASK_TIMEOUT_MS, type Image, type Inspector, lastOutput } from './inspection.ts';
+import { ASK_TIMEOUT_MS, type Inspector, lastOutput } from './inspection.ts';
 
 const KEEP_GOOD_MS: Millis = 30_000;
 const KEEP_BAD_MS: Millis = 3_000;
@@ -32,8 +32,8 @@ type Options = {
 export class ImageSupply {
   /** What `Engine.info` printed last. */
   info = '';
-  /** The image as it was last found. */
-  found: Image = { volumes: [], builtMs: 0 };
+  /** What the image has declared when it was last found. */
+  volumes: readonly string[] = [];
   readonly #options: Options;
   readonly #flights = new SingleFlight<Outcome>();
   #last: Outcome | null = null;
@@ -64,9 +64,9 @@ export class ImageSupply {
   /** Reads the image again, because its tag may have moved since the last check. Pulls nothing. */
   async inspect(): Promise<Outcome> {
     const { inspector, image } = this.#options;
-    const found = await inspector.image(image);
-    if (found === null) return failed('IMAGE_MISSING', image);
-    this.found = found;
+    const volumes = await inspector.imageVolumes(image);
+    if (volumes === null) return failed('IMAGE_MISSING', image);
+    this.volumes = volumes;
     return OK;
   }
 

@@ -23,15 +23,9 @@ export type Existing = Layout & {
   keep(places: readonly Mapping[]): Promise<string | null>;
 };
 
-export type Image = {
-  readonly volumes: readonly string[];
-  /** On the wall clock. 0: the image does not say. */
-  readonly builtMs: number;
-};
-
 /** Each call may throw HoldfastError CONTAINER_ENGINE_DOWN. Null: the engine has no such thing. */
 export type Inspector = {
-  image(name: string): Promise<Image | null>;
+  imageVolumes(image: string): Promise<readonly string[] | null>;
   container(name: string): Promise<Existing | null>;
 };
 
@@ -64,11 +58,7 @@ const keys = z
   .nullish()
   .transform((table) => Object.keys(table ?? {}));
 const configSchema = z.object({ Volumes: keys }).nullish();
-const buildTime = z
-  .string()
-  .nullish()
-  .transform((time) => Math.max(0, Date.parse(time ?? '') || 0));
-const imageSchema = z.tuple([z.object({ Config: configSchema, Created: buildTime })]);
+const imageSchema = z.tuple([z.object({ Config: configSchema })]);
 const mountSchema = z.object({
   Type: z.string(),
   Name: z.string().optional(),
@@ -90,9 +80,9 @@ const containerSchema = z.tuple([
  * is never started keeps them.
  */
 function podmanOrDocker(program: string): Inspector {
-  const image: Inspector['image'] = async (name) => {
-    const found = await read([program, 'image', 'inspect', name], imageSchema);
-    return found && { volumes: found[0].Config?.Volumes ?? [], builtMs: found[0].Created };
+  const imageVolumes: Inspector['imageVolumes'] = async (image) => {
+    const found = await read([program, 'image', 'inspect', image], imageSchema);
+    return found && (found[0].Config?.Volumes ?? []);
   };
   const container: Inspector['container'] = async (name) => {
     const found = await read([program, 'container', 'inspect', name], containerSchema);
@@ -115,9 +105,9 @@ function podmanOrDocker(program: string): Inspector {
       ),
       ...HostConfig.Tmpfs.map((directory) => mapping('memory', directory)),
     ];
-    return { imageVolumes: (await image(Image))?.volumes ?? [], mappings, keep };
+    return { imageVolumes: (await imageVolumes(Image)) ?? [], mappings, keep };
   };
-  return { image, container };
+  return { imageVolumes, container };
 }
 
 const descriptorSchema = z.object({
@@ -146,21 +136,20 @@ const infoSchema = z.object({
 const ARCHITECTURE = process.arch === 'x64' ? 'amd64' : process.arch;
 
 /** An index lists all platforms, but the node has pulled only some. */
-async function imageBelow(digest: string): Promise<Image | null> {
+async function volumesBelow(digest: string): Promise<readonly string[] | null> {
   const get = (wanted: string) => ['ctr', 'content', 'get', wanted];
   const manifest = await read(get(digest), manifestSchema);
   if (manifest === null) return null;
   if ('config' in manifest) {
-    const schema = z.object({ config: configSchema, created: buildTime });
-    const found = await read(get(manifest.config.digest), schema);
-    return found && { volumes: found.config?.Volumes ?? [], builtMs: found.created };
+    const found = await read(get(manifest.config.digest), z.object({ config: configSchema }));
+    return found && (found.config?.Volumes ?? []);
   }
   const native = manifest.manifests.filter(
     ({ platform }) => (platform?.architecture ?? ARCHITECTURE) === ARCHITECTURE,
   );
   for (const entry of new Set([...native, ...manifest.manifests])) {
-    const image = await imageBelow(entry.digest);
-    if (image !== null) return image;
+    const volumes = await volumesBelow(entry.digest);
+    if (volumes !== null) return volumes;
   }
   return null;
 }
@@ -170,10 +159,10 @@ async function imageBelow(digest: string): Promise<Image | null> {
  * so it also gets the later writes of a container that runs.
  */
 const containerd: Inspector = {
-  async image(name) {
-    const table = await outputOf(['ctr', 'images', 'list', `name=="${name}"`], ABSENT);
+  async imageVolumes(image) {
+    const table = await outputOf(['ctr', 'images', 'list', `name=="${image}"`], ABSENT);
     const digest = /\s(sha\d+:[\da-f]+)\s/.exec(table ?? '')?.[1];
-    return digest === undefined ? null : await imageBelow(digest);
+    return digest === undefined ? null : await volumesBelow(digest);
   },
   async container(name) {
     const info = await read(['ctr', 'containers', 'info', name], infoSchema);
@@ -189,7 +178,7 @@ const containerd: Inspector = {
     const mappings = info.Spec.mounts.map(({ type, source, destination: directory, options }) =>
       ofType(type, { directory, source, isReadOnly: options.includes('ro') }),
     );
-    return { imageVolumes: (await containerd.image(info.Image))?.volumes ?? [], mappings, keep };
+    return { imageVolumes: (await containerd.imageVolumes(info.Image)) ?? [], mappings, keep };
   },
 };
 

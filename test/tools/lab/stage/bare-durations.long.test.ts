@@ -28,7 +28,7 @@ function apply(stopTimeout: unknown, grace: unknown, more: object = {}) {
   ];
   return stage.apply([{ name: 'web', preferred: ['node1'], resources }], '--yes');
 }
-const story = (id = 1) => stage.ok(id, 'cat /lab/app.log');
+const story = () => stage.ok(1, 'cat /lab/app.log');
 
 test('daemons with bare numbers in their files and their log are upgraded', async () => {
   expect(await apply(120, 5_000)).toMatchObject({ status: 0 });
@@ -48,14 +48,20 @@ test('daemons with bare numbers in their files and their log are upgraded', asyn
   expect(await story()).toBe('start');
 });
 
-test('the group serves with a critical alert, and each move or restart is refused', async () => {
+test('the group serves with a critical alert, and each planned stop is refused', async () => {
   expect((await stage.daemons.status(3))?.verdict.dangers).toContainEqual(
     expect.objectContaining({
       level: 'critical',
       text: expect.stringContaining('stop-timeout: 120s'),
     }),
   );
-  const commands = ['move web node2', 'restart web', 'restart web application'];
+  const commands = [
+    'move web node2',
+    'restart web',
+    'restart web application',
+    'stop web',
+    'standby --cluster',
+  ];
   const answers = [await apply('120s', '5s', { environment: { A: 'b' } })];
   for (const command of commands) answers.push(await stage.run(3, `holdfast ${command}`));
   for (const { status, output } of answers) {
@@ -79,23 +85,12 @@ test('a rollback of the correction brings the alert back', async () => {
   expect((await stage.group('web'))?.bareTimeout).toContain('only 120 ms');
 });
 
-test('a stop that nothing refuses gives the application the time that was meant', async () => {
-  await stage.ok(3, 'holdfast stop web');
-  expect(await story()).toBe('start\nclean stop');
-  await stage.ok(1, 'holdfast start web');
-  await stage.daemons.cluster.node(1).stop();
-  expect(await story()).toBe('start\nclean stop\nstart\nclean stop');
-  await stage.served('web', 2);
-});
-
 test('the correction restarts nothing, and the next move stops the application cleanly', async () => {
-  await stage.daemons.cluster.node(1).start();
-  await stage.daemons.whole();
   expect(await apply('120s', '5s')).toMatchObject({ status: 0 });
-  expect(await story(2)).toBe('start');
+  expect(await story()).toBe('start');
   await stage.waitForGroup('web', 'may go to node3', ({ preflight }) =>
     preflight.some(({ node, eligible }) => node === 'node3' && eligible),
   );
   await stage.ok(3, 'holdfast move web node3');
-  expect(await story(2)).toBe('start\nclean stop');
+  expect(await story()).toBe('start\nclean stop');
 });

@@ -19,8 +19,6 @@ const NOTES = '/var/lib/notes';
 const SERVER = `trap exit TERM
 nc -ll -p 8080 -e sh -c 'read line; [ -z "$line" ] || echo $line >> ${NOTES}/all; cat ${NOTES}/all' & wait`;
 
-const LATER = '2027-01-01T00:01:00Z';
-
 const PODMAN = `mkdir -p /etc/containers; cd /etc/containers
 cat > storage.conf <<END
 [storage]
@@ -51,9 +49,7 @@ beforeAll(async () => {
     timeouts: { detectionMs: 2_000, leaseMs: 6_000 },
     async prepare(lab) {
       const image = busyboxImage(join(lab.directory, 'image'), SERVER, [NOTES]);
-      const later = busyboxImage(join(lab.directory, 'later'), SERVER, [NOTES], LATER);
       for (const node of lab.nodes) {
-        copyFileSync(later, join(node.share, 'later.tar'));
         copyFileSync(image, join(node.share, 'image.tar'));
         await node.ok(PODMAN);
       }
@@ -154,20 +150,6 @@ test('an edit to an image that cannot be pulled is refused before anything stops
   const { output } = await stage.apply([{ ...group, resources: mistyped }], '--yes');
   expect(output).toMatch(/RESTART_UNSAFE.*IMAGE_MISSING/s);
   expect(await stage.group('web')).toMatchObject({ epoch, served: true });
-});
-
-test('after a later image under the same tag has had the data, no node starts the earlier one', async () => {
-  const checkOfNode1 = async () =>
-    (await stage.group('web'))?.preflight.find(({ node }) => node === 'node1');
-  await stage.ok(2, 'podman load -q -i /lab/later.tar && holdfast restart web container');
-  await expect
-    .poll(checkOfNode1, POLLING)
-    .toMatchObject({ eligible: false, code: 'IMAGE_OUTDATED' });
-  expect((await stage.run(2, 'holdfast move web node1')).output).toContain('IMAGE_OUTDATED');
-  await stage.ok(1, 'podman load -q -i /lab/later.tar');
-  await expect.poll(checkOfNode1, POLLING).toMatchObject({ eligible: true });
-  await stage.ok(1, 'holdfast move web node1');
-  expect(await notes()).toBe('order-42\norder-43');
 });
 
 test('a new group from the recipe without --volume is refused, and `apply` names the path', async () => {
