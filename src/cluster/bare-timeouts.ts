@@ -57,6 +57,24 @@ function isDoubtful({ level }: ClusterState, group: GroupState, ms: Millis): boo
   return level < UNIT_LEVEL ? looksLikeSeconds(ms) : group.bareTimeoutsMs?.includes(ms) === true;
 }
 
+/** Milliseconds may have been meant after all, for a program that ignores its signal. Its clients wait this long. */
+const LONGEST_GUESS_MS: Millis = 120_000;
+
+/**
+ * The group as a daemon stops it when it ends, which nothing can refuse: a doubtful stop-timeout counts as seconds.
+ * Any other group is returned itself. A repair keeps the short time, because a program that hangs serves nobody.
+ */
+export function asStoppedAtShutdown(state: ClusterState, group: GroupState): GroupState {
+  const { definition } = group;
+  if (!doubtful(state, group).some(({ key }) => key === 'stop-timeout')) return group;
+  const resources = definition.resources.map((resource) =>
+    isDoubtful(state, group, resource.stopTimeoutMs)
+      ? { ...resource, stopTimeoutMs: Math.min(resource.stopTimeoutMs * 1_000, LONGEST_GUESS_MS) }
+      : resource,
+  );
+  return { ...group, definition: { ...definition, resources } };
+}
+
 function doubtful(state: ClusterState, group: GroupState): readonly Timeout[] {
   return timeoutsIn(group.definition).filter(({ ms }) => isDoubtful(state, group, ms));
 }

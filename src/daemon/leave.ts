@@ -3,6 +3,7 @@
  * resource gets the time of its definition.
  */
 
+import { asStoppedAtShutdown } from '../cluster/bare-timeouts.ts';
 import { allVolumes, volumesUsedBy } from '../cluster/volume-queries.ts';
 import type { Millis } from '../lib/ids.ts';
 import type { Supervisor } from '../linux/host/sd-notify.ts';
@@ -94,7 +95,8 @@ function turnLimitMs({ driver: { replica, config } }: Runtime): Millis {
 
 /** The groups stop side by side. A stop may have to wait for a start that is under way. */
 function leaveLimitMs({ driver: { groups, replica, config } }: Runtime): Millis {
-  const limits = Object.values(replica.state.groups).map(({ definition }) => {
+  const limits = Object.values(replica.state.groups).map((group) => {
+    const { definition } = asStoppedAtShutdown(replica.state, group);
     if (groups.owned(definition.group) === undefined) return 0;
     const startMs = Math.max(0, ...definition.resources.map((resource) => resource.startTimeoutMs));
     return startMs + stopBudgetMs(definition, config.timeouts.leaseMs);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { bareTimeoutIn } from '../../src/cluster/bare-timeouts.ts';
+import { asStoppedAtShutdown, bareTimeoutIn } from '../../src/cluster/bare-timeouts.ts';
 import type { ResourceDefinition } from '../../src/cluster/definition.ts';
 import { UNIT_LEVEL } from '../../src/cluster/level.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
@@ -74,6 +74,18 @@ it('the doubt ends with another value, and returns with the old one', () => {
   const corrected = withStopTimeout(upgraded, 500);
   const reverted = withStopTimeout(corrected, 120);
   expect([corrected, reverted].map((state) => judged(state).alerts)).toEqual([false, true]);
+});
+
+it('a shutdown reads a doubtful stop-timeout as seconds, up to two minutes', () => {
+  const atShutdown = (state: ClusterState) =>
+    asStoppedAtShutdown(state, assertDefined(state.groups['web'], 'the group')).definition
+      .resources[0]?.stopTimeoutMs;
+  const states = [
+    serving(UNIT_LEVEL - 1, { stopTimeoutMs: 30 }),
+    serving(UNIT_LEVEL - 1, { stopTimeoutMs: 600 }),
+    serving(UNIT_LEVEL, { stopTimeoutMs: 600 }),
+  ];
+  expect(states.map(atShutdown)).toEqual([30_000, 120_000, 600]);
 });
 
 it('a group that was deleted before the upgrade is doubted when it is restored', () => {

@@ -20,6 +20,7 @@
  * Reference: src/lease/README.md, "Ownership and lease" and "Restart and disarm".
  */
 
+import { asStoppedAtShutdown } from '../../cluster/bare-timeouts.ts';
 import type { Command, CommandOf } from '../../cluster/command.ts';
 import { criticalIn } from '../../cluster/critical.ts';
 import { withNeeds } from '../../cluster/dependencies.ts';
@@ -242,6 +243,7 @@ export class OwnedGroup extends Part<keyof Node> {
       case 'leave':
         if (this.isReadyForRestart) break;
         this.isLeaving = true;
+        this.takeShutdownTimeouts(now);
         // All nodes may be shutting down. Other groups could not begin their stop once the majority is gone.
         if (this.lapseRule.isDiskFenced) this.planStop('leave', now);
         else this.beginStop('', now);
@@ -424,6 +426,13 @@ export class OwnedGroup extends Part<keyof Node> {
       else this.reload(resource, order.id);
     }
     this.effects.push(...changes.reports(resources, committed).map((command) => report(command)));
+  }
+
+  private takeShutdownTimeouts(now: Millis): void {
+    const { committed } = this;
+    if (committed === null || !this.isInCharge) return;
+    const patient = asStoppedAtShutdown(this.node.replica.state, committed);
+    if (patient !== committed) this.edit(patient, now);
   }
 
   private edit(group: GroupState, now: Millis): void {

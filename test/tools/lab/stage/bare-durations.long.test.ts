@@ -28,7 +28,7 @@ function apply(stopTimeout: unknown, grace: unknown, more: object = {}) {
   ];
   return stage.apply([{ name: 'web', preferred: ['node1'], resources }], '--yes');
 }
-const story = () => stage.ok(1, 'cat /lab/app.log');
+const story = (id = 1) => stage.ok(id, 'cat /lab/app.log');
 
 test('daemons with bare numbers in their files and their log are upgraded', async () => {
   expect(await apply(120, 5_000)).toMatchObject({ status: 0 });
@@ -85,12 +85,20 @@ test('a rollback of the correction brings the alert back', async () => {
   expect((await stage.group('web'))?.bareTimeout).toContain('only 120 ms');
 });
 
+test('the shutdown of the daemon gives the application the time that was meant', async () => {
+  await stage.daemons.cluster.node(1).stop();
+  expect(await story()).toBe('start\nclean stop');
+  await stage.served('web', 2);
+});
+
 test('the correction restarts nothing, and the next move stops the application cleanly', async () => {
+  await stage.daemons.cluster.node(1).start();
+  await stage.daemons.whole();
   expect(await apply('120s', '5s')).toMatchObject({ status: 0 });
-  expect(await story()).toBe('start');
+  expect(await story(2)).toBe('start');
   await stage.waitForGroup('web', 'may go to node3', ({ preflight }) =>
     preflight.some(({ node, eligible }) => node === 'node3' && eligible),
   );
   await stage.ok(3, 'holdfast move web node3');
-  expect(await story()).toBe('start\nclean stop');
+  expect(await story(2)).toBe('start\nclean stop');
 });
