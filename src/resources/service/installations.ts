@@ -4,6 +4,7 @@ import {
   type DataRecord,
   type ExpectedData,
   type Need,
+  type Sorting,
 } from '../../cluster/service-data.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
@@ -70,18 +71,14 @@ export class Installations {
   }
 
   /** Whether this node sorts text as the data need it, or an operator has accepted that it does not. Looks now. */
-  async sorting(site: Site, { expected, node }: Candidate): Promise<Outcome> {
-    const sorting = expected?.kind === 'recorded' ? expected.record.sorting : undefined;
-    if (!expected || !sorting || acceptedNode(expected) === node) return OK;
-    return (await this.#service.sortGuard?.judgeNode(site, sorting)) ?? OK;
+  async sorting(site: Site, candidate: Candidate): Promise<Outcome> {
+    return (await this.#service.sortGuard?.judgeNode(site, sortingFor(candidate))) ?? OK;
   }
 
   /** The same from a recent look. A node that cannot tell is not barred, because its start checks again. */
   async judgeSorting(site: Site, candidate: Candidate): Promise<Outcome> {
-    const { expected } = candidate;
-    if (expected?.kind !== 'recorded') return OK;
-    const subject = [expected.record.sorting, acceptedNode(expected)];
-    return await this.#recently('sorting', site, subject, () => this.sorting(site, candidate));
+    const read = () => this.sorting(site, candidate);
+    return await this.#recently('sorting', site, sortingFor(candidate), read);
   }
 
   async #recently(check: string, site: Site, subject: unknown, read: () => Promise<Outcome>) {
@@ -91,4 +88,10 @@ export class Installations {
       this.#lacks.set(key, { question, answer: new Recent(read, this.#clock) });
     return (await this.#lacks.get(key)?.answer.get()) ?? OK;
   }
+}
+
+/** Undefined: the candidate may sort in any way. */
+function sortingFor({ expected, node }: Candidate): Sorting | undefined {
+  const isBound = expected?.kind === 'recorded' && acceptedNode(expected) !== node;
+  return isBound ? expected.record.sorting : undefined;
 }

@@ -92,8 +92,8 @@ export type SortOptions = {
 
 /** For a server that sorts its data with the collations of its node. Each failure is SERVICE_COLLATION_DIFFERS. */
 export type SortGuard = {
-  /** Needs no disk. */
-  judgeNode(site: Site, recorded: Sorting): Promise<Outcome>;
+  /** Needs no disk. Without `recorded`, it only reads the node's rules, so that no start has to wait for them. */
+  judgeNode(site: Site, recorded: Sorting | undefined): Promise<Outcome>;
   /** Changes nothing, and throws if the node is known to differ. The last step before the launch is its result. */
   checkStart(options: SortOptions): Promise<(launchOptions: readonly string[]) => Promise<void>>;
   /** Each monitor calls it. It changes nothing: `save` brings the disk up to date, and is null if that is so. */

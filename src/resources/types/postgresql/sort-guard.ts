@@ -14,7 +14,7 @@ import { isEqual } from '../../../lib/equal.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import { realpath } from '../../../linux/files.ts';
 import { readRegular } from '../../../linux/host/trusted-path.ts';
-import type { Outcome } from '../../agent.ts';
+import { OK, type Outcome } from '../../agent.ts';
 import type { Site, SortGuard, SortOptions } from '../../service/port.ts';
 import { type Setup, WRITE_WHOLE } from '../../service/setup.ts';
 import { collationsOfStopped } from './single-user.ts';
@@ -34,8 +34,10 @@ const SORTING_FILE = 'holdfast.sorting';
 const MOST_BYTES = 65_536;
 
 export const sortGuard: SortGuard = {
-  judgeNode: async (site, recorded) =>
-    judgeRules(recorded, await sortRulesHere(site, localesOf(recorded.uses))),
+  async judgeNode(site, recorded) {
+    const here = await sortRulesHere(site, localesOf(recorded?.uses ?? []));
+    return recorded === undefined ? OK : judgeRules(recorded, here);
+  },
 
   async checkStart(options) {
     const { site, setup, expected, node } = options;
