@@ -6,6 +6,7 @@
  * only a rollback would bring back. Any other value has come with its unit, and is not judged.
  */
 import type { GroupId, Millis } from '../lib/ids.ts';
+import { mapValues } from '../lib/map.ts';
 import type { GroupDefinition } from './definition.ts';
 import { UNIT_LEVEL } from './level.ts';
 import { policyOf } from './policy.ts';
@@ -42,15 +43,15 @@ function noteAbout(definitions: readonly GroupDefinition[]): Pick<GroupState, 'b
 
 /** For the entry that raises the level to `UNIT_LEVEL`. */
 export function withBareTimeoutsNoted(state: ClusterState): ClusterState {
-  const groups = Object.entries(state.groups).map(([name, group]) => {
+  const groups = mapValues(state.groups, (group) => {
     const versions = [group, group.pending ?? group, ...group.revisions];
-    return [name, { ...group, ...noteAbout(versions.map(({ definition }) => definition)) }];
+    return { ...group, ...noteAbout(versions.map(({ definition }) => definition)) };
   });
   const restorable = state.restorable.map((deleted) => ({
     ...deleted,
     past: { ...deleted.past, ...noteAbout([deleted.definition]) },
   }));
-  return { ...state, groups: Object.fromEntries(groups), restorable };
+  return { ...state, groups, restorable };
 }
 
 function isDoubtful({ level }: ClusterState, group: GroupState, ms: Millis): boolean {

@@ -403,7 +403,11 @@ function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode 
           'critical',
         );
       }
-      if (code === 'SERVICE_COLLATION_DIFFERS')
+      if (
+        code === 'SERVICE_COLLATION_DIFFERS' ||
+        code === 'SERVICE_REPLACES_DATA' ||
+        code === 'SERVICE_WITHOUT_LOGIN'
+      )
         return alert(`${subject} ${conditionText({ state, code, detail })}`, why, 'critical');
       if (code === 'CONTAINER_VOLUME_UNMAPPED' && state === 'degraded') {
         const text = `${resource} of ${group} has data that would not move with the group`;
@@ -412,8 +416,6 @@ function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode 
       if (code === 'FILESYSTEM_HAS_ERRORS') {
         return alert(`${resource} of ${group} has errors, and needs e2fsck -f`, `problems ${code}`);
       }
-      if (code === 'SERVICE_REPLACES_DATA' || code === 'SERVICE_WITHOUT_LOGIN')
-        return alert(`${subject} ${conditionText({ state, code, detail })}`, why, 'critical');
       if (unmanaged.includes(resource)) {
         return alert(`${subject} in maintenance`, `${online} --resource ${resource}`);
       }
