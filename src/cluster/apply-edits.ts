@@ -1,4 +1,5 @@
 /** Changes within an epoch: the owner reports an edit; an operator restarts or reloads a resource. */
+import { withRenewedImages } from './apply-images.ts';
 import { acceptGroup, clipped, type GroupRule, refuse } from './apply-result.ts';
 import type { ResourceFailure } from './command.ts';
 import { optionalIn } from './critical.ts';
@@ -85,7 +86,8 @@ export const orderResource: GroupRule<'order-resource'> = (state, group, command
   const orders = { ...Object.fromEntries(others), [resource]: order };
   const detail = `${verb} of ${resource}, by ${by}`;
   const line = { event: 'ordered', node: group.owner, detail } as const;
-  return acceptGroup(state, { ...(confirmed ?? group), orders }, line);
+  const ordered = withRenewedImages(confirmed ?? group, verb === 'restart' ? [resource] : []);
+  return acceptGroup(state, { ...ordered, orders }, line);
 };
 
 export const orderDone: GroupRule<'order-done'> = (state, group, { resource, id, failure }) => {

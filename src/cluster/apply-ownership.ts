@@ -9,6 +9,7 @@
 import { showsDeath } from '../lib/evidence.ts';
 import { OWNER_RESTARTED } from '../lib/give-back.ts';
 import { type Epoch, MAX_EPOCH, type NodeId } from '../lib/ids.ts';
+import { withRenewedImages } from './apply-images.ts';
 import {
   acceptGroup,
   clipped,
@@ -19,6 +20,7 @@ import {
 } from './apply-result.ts';
 import type { Mode } from './command.ts';
 import { withServedData } from './data-past.ts';
+import { namesOf } from './dependencies.ts';
 import { clashFor } from './initiators.ts';
 import { withIssuedKey } from './issued-keys.ts';
 import { mirrorObjection } from './mirror.ts';
@@ -87,8 +89,9 @@ export const release: GroupRule<'release'> = (state, group, command) => {
     if (ineligible !== null) return ineligible;
   }
   if (inMaintenance(state, group)) return refuse('IN_MAINTENANCE', command.group);
+  const renewed = command.renewsImages ? namesOf(group.definition.resources) : [];
   const released: GroupState = {
-    ...group,
+    ...withRenewedImages(group, renewed),
     phase: 'releasing',
     releaseTo: to,
     releaseReason: reason,

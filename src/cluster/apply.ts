@@ -13,6 +13,7 @@ import { acceptData, judgeRestart, recordData, stampData } from './apply-data.ts
 import { edited, orderDone, orderResource } from './apply-edits.ts';
 import * as extension from './apply-extension.ts';
 import * as groups from './apply-groups.ts';
+import { pinImage } from './apply-images.ts';
 import * as members from './apply-members.ts';
 import * as mirrors from './apply-mirrors.ts';
 import * as ownership from './apply-ownership.ts';
@@ -117,6 +118,7 @@ const GROUP_RULES: { readonly [K in GroupCommand['kind']]: GroupRule<K> } = {
   'record-data': recordData,
   'stamp-data': stampData,
   'judge-restart': judgeRestart,
+  'pin-image': pinImage,
   'accept-data': acceptData,
   'mirror-create': mirrors.createMirror,
   'mirror-alone': mirrors.goAlone,

@@ -14,6 +14,7 @@ import {
   volumeDefinitionSchema,
 } from './definition.ts';
 import { lockRequestSchema } from './file-locks/schema.ts';
+import { imagePinFields } from './image-pin.ts';
 import { mirrorFields } from './mirror.ts';
 import { generationSchema } from './mirror-generation.ts';
 import { dataRecordSchema, dataStampSchema } from './service-data.ts';
@@ -229,6 +230,8 @@ export const commandSchema = z.discriminatedUnion('kind', [
     locationPreference: fields(locationPreferenceFields).optional(),
     /** Groups of the same owner that are released after this one has stopped. They flush now, while all still serve. */
     flushAhead: list(name).optional(),
+    /** An operator's restart of a group with pinned images (`image-pin.ts`). */
+    renewsImages: z.literal(true).optional(),
   }),
   // The hash of the secret whose publication proves that this epoch was torn down (`teardown-hash.ts`).
   kind('teardown-hash', { ...guard, node: name, secretHash: name, awaitsDaemon }),
@@ -269,6 +272,13 @@ export const commandSchema = z.discriminatedUnion('kind', [
   kind('stamp-data', { ...guard, resource: name, identity: text, stamp: dataStampSchema }),
   // The owner has found why a running service would not start again. Null: it would.
   kind('judge-restart', { ...guard, resource: name, unsafe: text.nullable() }),
+  // The owner launches a container only after this entry. `replaces` is the id of the pin that it has seen.
+  kind('pin-image', {
+    ...guard,
+    node: name,
+    pin: fields(imagePinFields),
+    replaces: name.nullable(),
+  }),
   // An operator lets the next start of a service adopt other data, or create them if `mayBeEmpty`.
   kind('accept-data', {
     group: name,

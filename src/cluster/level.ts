@@ -52,7 +52,7 @@ export const UNIT_LEVEL = 4;
 /** From this level on, a record of data says how they sort text, and an operator can accept a node that differs. */
 export const COLLATION_LEVEL = 4;
 
-/** From this level on, a container may have `disposable`, and the log knows if its data would stay behind. */
+/** From this level on, a container may have `disposable`, and the log knows its image and its stranded data. */
 export const CONTAINER_LEVEL = 4;
 
 /** From this level on, a new cluster has an identity, and an older one records its keys (`identity.ts`). */
@@ -79,6 +79,7 @@ const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'mirror-copy': GENERATION_LEVEL,
   'mirror-generation': GENERATION_LEVEL,
   'mirror-grow': GENERATION_LEVEL,
+  'pin-image': CONTAINER_LEVEL,
 };
 
 /** The fields that the older commands about a mirror have got with `GENERATION_LEVEL`. */
@@ -87,7 +88,7 @@ const NEWER_MIRROR_FIELDS = ['generation', 'growth', 'lineage', 'over', 'rollbac
 /** The level that a release must know to apply the command. */
 export function levelNeeded(command: Command): number {
   if (namesCollation(command)) return COLLATION_LEVEL;
-  if (hasKeyDisposable(command)) return CONTAINER_LEVEL;
+  if (hasKeyDisposable(command) || 'renewsImages' in command) return CONTAINER_LEVEL;
   if (usesNewerMirror(command)) return GENERATION_LEVEL;
   if (command.kind === 'define-group' && command.isDown) return ROLLBACK_LEVEL;
   if (namesProgram(command)) return PROGRAM_LEVEL;

@@ -90,7 +90,7 @@ function onlyIn(definition: GroupDefinition, other: GroupDefinition): Resources 
  * Only a group with storage of its own shows where its data are, and which programs need them. The programs of any
  * other group may keep theirs anywhere, such as on NFS. So may those of a group that needs another group.
  */
-function programsOnData(definition: GroupDefinition): Resources {
+export function programsOnData(definition: GroupDefinition): Resources {
   const { resources } = definition;
   const programs = resources.filter(({ type }) => !WITHOUT_PROGRAM.includes(type));
   if (groupsNeededBy(definition).length > 0 || !resources.some(holdsData)) return programs;

@@ -33,6 +33,7 @@ import {
   volumeDefinitionSchema,
 } from './definition.ts';
 import { fileLocksSchema } from './file-locks/schema.ts';
+import { imagePinSchema } from './image-pin.ts';
 import { FIRST_LEVEL } from './level.ts';
 import { mirrorStateSchema } from './mirror.ts';
 import { serviceDataSchema } from './service-data.ts';
@@ -254,6 +255,8 @@ export const groupStateSchema = fields({
   orders: table(resourceOrderSchema).optional(),
   /** By container: why its data would stay behind (`stranded-data.ts`). Missing: none. */
   strandedData: table(fields({ epoch, reason: text })).optional(),
+  /** The images that have had the data (`image-pin.ts`). Missing: none. */
+  images: list(imagePinSchema).optional(),
   /** The resources in maintenance. */
   unmanaged: list(name),
   /** An operator wants only this resource and what it needs (`up-to.ts`). */

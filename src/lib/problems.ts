@@ -1577,6 +1577,17 @@ export const PROBLEMS = {
       'map the path in `volumes`, or list it in `disposable`; if the container has run, copy its data first',
     lasts: true,
   },
+  IMAGE_DIFFERS: {
+    cause:
+      'this node lacks the image that has had the data, and its own image of that name may be older',
+    remedy:
+      "wait for the pull, or copy the owner's image to this node; to use another image, change `image`",
+  },
+  IMAGE_TAG_MOVED: {
+    cause: 'the container runs the image that has had the data, but its tag names another one here',
+    remedy:
+      'to use that image, put its digest or a new tag into `image`; otherwise, tag the running image again',
+  },
   IMAGE_PULLING: {
     cause: 'the owner is still pulling the new image, and the old container runs on meanwhile',
     remedy: 'repeat the request; `holdfast apply` does so by itself',

@@ -5,6 +5,7 @@
 import type { Reason } from '../cluster/command.ts';
 import type { ResourceDefinition } from '../cluster/definition.ts';
 import type { DiskPast } from '../cluster/disk-past.ts';
+import type { ImagePin } from '../cluster/image-pin.ts';
 import type { DataRecord, DataStamp, ExpectedData } from '../cluster/service-data.ts';
 import type { DiskKeys } from '../cluster/state.ts';
 import type { Clock } from '../lib/clock.ts';
@@ -91,6 +92,16 @@ export type DataRecords = {
   restartFinding(resource: string): string | null;
   /** The mount points of the groups that this one runs `with`. Data on them move with this group too. */
   mountsBeside?(): readonly string[];
+  /** For a container. Null: it has no access to the data, or a member's release knows no pins. */
+  imageRecord?(resource: string, image: string): ImageRecord | null;
+};
+
+/** Port: the pin of one name of an image (`cluster/image-pin.ts`). */
+export type ImageRecord = {
+  /** As this node had applied the log when it handed out the record. Null: no image has had the data yet. */
+  readonly pin: ImagePin | null;
+  /** Replaces `pin`, unless it says the same. It resolves and throws as `DataRecords.commit` does. */
+  commit(launch: Omit<ImagePin, 'parameters' | 'renewsOn'>, signal: AbortSignal): Promise<void>;
 };
 
 export type Progress = {

@@ -1,9 +1,12 @@
 /** Gives an agent the port `DataRecords`. It reads this node's replica, and proposes records in the action's epoch. */
 import type { Applied } from '../../cluster/apply.ts';
+import { pinOf } from '../../cluster/apply-images.ts';
 import { clipped } from '../../cluster/apply-result.ts';
 import type { Command } from '../../cluster/command.ts';
 import { expectedData, unsafeRestartIn } from '../../cluster/data-past.ts';
+import { namesOf } from '../../cluster/dependencies.ts';
 import { COLLATION_LEVEL, CONTAINER_LEVEL, PROGRAM_LEVEL } from '../../cluster/level.ts';
+import { programsOnData } from '../../cluster/new-programs.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import type { DataRecord } from '../../cluster/service-data.ts';
 import type { ClusterState } from '../../cluster/state.ts';
@@ -42,6 +45,14 @@ export function dataRecordsOf(
   const propose = (command: Command): void => {
     void log.submit(command, PROPOSAL_TIMEOUT_MS);
   };
+  const commit = async (command: Command, signal: AbortSignal): Promise<void> => {
+    let outcome: Applied | null = null;
+    while (outcome === null) {
+      signal.throwIfAborted();
+      outcome = await abortable(log.submit(command, PROPOSAL_TIMEOUT_MS), signal);
+    }
+    if (!outcome.ok) throw new HoldfastError(outcome.code, { detail: outcome.detail });
+  };
   const restartFinding = (resource: string): string | null => {
     const known = groupOf(log.state(), group);
     if (known !== null && isContainer(known, resource)) return strandedDataOf(known, resource);
@@ -59,13 +70,22 @@ export function dataRecordsOf(
       const before = expected(resource);
       if (before.kind === 'recorded' && !before.stamp?.seal && isEqual(before.record, record))
         return;
-      const command = { kind: 'record-data', ...guard, node, resource, record } as const;
-      let outcome: Applied | null = null;
-      while (outcome === null) {
-        signal.throwIfAborted();
-        outcome = await abortable(log.submit(command, PROPOSAL_TIMEOUT_MS), signal);
-      }
-      if (!outcome.ok) throw new HoldfastError(outcome.code, { detail: outcome.detail });
+      await commit({ kind: 'record-data', ...guard, node, resource, record }, signal);
+    },
+    imageRecord(resource, image) {
+      const known = groupOf(log.state(), group);
+      if (known === null || log.state().level < CONTAINER_LEVEL) return null;
+      if (!namesOf(programsOnData(known.definition)).includes(resource)) return null;
+      const before = pinOf(known, image);
+      return {
+        pin: before,
+        async commit(launch, signal) {
+          const pin = { parameters: { image }, ...launch };
+          const replaces = before?.id ?? null;
+          if (!isEqual(before, pin))
+            await commit({ kind: 'pin-image', ...guard, node, pin, replaces }, signal);
+        },
+      };
     },
     stamp(resource, identity, stamp) {
       propose({ kind: 'stamp-data', ...guard, resource, identity, stamp });

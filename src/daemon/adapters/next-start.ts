@@ -33,6 +33,7 @@ const LACKS: readonly (string | null)[] = [
   'COMMAND_NOT_FOUND',
   'DEVICE_NOT_FOUND',
   'DISK_NOT_FOUND',
+  'IMAGE_DIFFERS',
   'IMAGE_MISSING',
   'IMAGE_PULLING',
   'OCF_AGENT_MISSING',

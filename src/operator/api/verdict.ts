@@ -260,6 +260,7 @@ const UNFIT: readonly (string | null)[] = [
   'SERVICE_VERSION_UNFIT',
   'SERVICE_ACCOUNT_UNFIT',
   'SERVICE_COLLATION_DIFFERS',
+  'IMAGE_DIFFERS',
   'GUARDIAN_SILENT',
 ];
 /** These pass by themselves, or have an alert of their own. */

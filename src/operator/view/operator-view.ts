@@ -206,11 +206,13 @@ export class OperatorView implements Daemon {
   readonly restartGroup: Daemon['restartGroup'] = async (group, by) => {
     const may = canRestart(await this.#currentState(), group);
     if (!may.ok) throw refusal(may.error, { group });
-    const { epoch, definition } = may.value;
+    const { epoch, definition, images } = may.value;
     const wanted = { definition, resources: namesOf(definition.resources), on: 'any' } as const;
     await this.#requireNextStart(may.value, 'RESTART_UNSAFE', { wanted });
     const guard = { group, expectedEpoch: epoch };
-    await this.#order({ kind: 'release', ...guard, to: null, reason: 'restart', by }, { group });
+    const renewal = images && ({ renewsImages: true } as const);
+    const restart = { to: null, reason: 'restart', ...renewal } as const;
+    await this.#order({ kind: 'release', ...guard, ...restart, by }, { group });
     return this.#answer({ epoch });
   };
 

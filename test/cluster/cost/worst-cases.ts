@@ -239,6 +239,18 @@ export const WORST_CASES: Cases = {
   'set-level': [[unrecorded, { level: FEATURE_LEVEL }]],
   'record-data': [[recording, { ...service, expectedEpoch: 2, node: 'n2', record }]],
   'stamp-data': [[recorded, { ...service, expectedEpoch: 2, identity: '7', stamp: { atMs: 1 } }]],
+  'pin-image': [
+    [
+      recorded,
+      {
+        group: service.group,
+        expectedEpoch: 2,
+        node: 'n2',
+        pin: { parameters: { image: 'shop:1' }, id: 'sha256:0a', digests: [] },
+        replaces: null,
+      },
+    ],
+  ],
   'judge-restart': [[recorded, { ...service, expectedEpoch: 2, unsafe: 'a local tablespace' }]],
   edited: [[recorded, { ...editor, revision: 1, failure: null, hasLeftovers: false }]],
   'order-resource': [[servingData, { ...service, verb: 'restart', by }]],

@@ -156,6 +156,13 @@ export function everyCommand(): readonly Command[] {
       by: 'operator',
     },
     { kind: 'set-level', level: 3 },
+    {
+      ...guard,
+      kind: 'pin-image',
+      node: 'n1',
+      pin: { parameters: { image: 'shop:1' }, id: 'sha256:0a', digests: ['sha256:0b'] },
+      replaces: null,
+    },
     { ...guard, kind: 'judge-restart', resource: 'db', unsafe: 'a local tablespace' },
     { ...guard, kind: 'stamp-data', resource: 'db', identity: '7', stamp: { atMs: 9, seal: [8] } },
     {

@@ -78,6 +78,7 @@ const COMMAND_KINDS: Readonly<Record<Command['kind'], true>> = {
   'record-data': true,
   'stamp-data': true,
   'judge-restart': true,
+  'pin-image': true,
   'accept-data': true,
   'mirror-create': true,
   'mirror-alone': true,

@@ -6,14 +6,26 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import {
+  afterAll,
+  afterEach,
+  beforeAll,
+  beforeEach,
+  describe,
+  expect,
+  it,
+  onTestFinished,
+} from 'vitest';
 import type { Parameter } from '../../../src/cluster/definition.ts';
+import { assertDefined } from '../../../src/lib/assert.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { textOf } from '../../../src/linux/kernel-files.ts';
 import { isPopulated } from '../../../src/linux/process/cgroup.ts';
 import { startLongLived } from '../../../src/linux/process/long-lived.ts';
+import { run } from '../../../src/linux/process/run.ts';
 import type { Outcome } from '../../../src/resources/agent.ts';
 import { ContainerAgent } from '../../../src/resources/types/container/agent.ts';
+import { engineOf } from '../../../src/resources/types/container/engines.ts';
 import { placeOf } from '../../../src/resources/types/container/place.ts';
 import { untilFrozen } from '../../linux/support/alive.ts';
 import { requireKernel } from '../../linux/support/kernel.ts';
@@ -219,6 +231,69 @@ mkdir -p /data; echo $NOTE > /data/early; echo yes > /out/told; while sleep 0.05
         await start();
         await agent.stop(app(), context);
         expect(copies()).toBe(2);
+      });
+
+      it('starts the image that has had the data, wherever its tag has moved', async () => {
+        const moving = app({ image: image('moving') });
+        const dataRecords = new MemoryDataRecords();
+        const owner = { ...context, dataRecords };
+        const pin = () => assertDefined(dataRecords.pin, 'the pin');
+        const pullRelease = async (release: string) => {
+          busyboxImage(root, SCRIPT.replace('$GREETING', release), ['/data/']);
+          const argv = engineOf({ engine, image: '' }).pull(image('moving'));
+          expect(await run(argv, { timeoutMs: 60_000 })).toMatchObject({ status: 0 });
+        };
+        const startedRelease = async (records: typeof context = owner) => {
+          await agent.stop(moving, records);
+          expect(await agent.start(moving, records)).toMatchObject({ status: 0, detail: '' });
+          return textOf(path('told')).split(',')[0];
+        };
+        const restarted = (renewsOn: string) => {
+          dataRecords.pin = { ...pin(), renewsOn };
+          return startedRelease();
+        };
+        onTestFinished(() => void busyboxImage(root, SCRIPT, ['/data/']));
+
+        await pullRelease('first');
+        // It has started before the log knew pins.
+        expect(await startedRelease(context)).toBe('first');
+        await agent.monitor(moving, owner);
+        await until(() => dataRecords.pin !== null, { what: 'the running image is pinned' });
+        await pullRelease('second');
+        expect(await agent.monitor(moving, owner)).toMatchObject({ status: 0 });
+        expect(await restarted(context.node)).toBe('second');
+
+        await pullRelease('first');
+        expect(await restarted('another node')).toBe('second');
+        expect(await agent.monitor(moving, owner)).toMatchObject({
+          status: 190,
+          code: 'IMAGE_TAG_MOVED',
+        });
+        // This pull is older than the last launch, so nobody has made it for this restart.
+        expect(await restarted(context.node)).toBe('second');
+        // The negative control.
+        expect(await startedRelease(context)).toBe('first');
+        await agent.stop(moving, owner);
+
+        const { id, digests } = pin();
+        const names = digests.map((digest) => image('moving').replace(/:1$/, `@${digest}`));
+        if (engine === 'containerd') must('ctr', 'images', 'delete', '--sync', ...names);
+        else must(engine, 'rmi', id);
+        agent = newAgent();
+        expect(await agent.preflight(moving, owner)).toMatchObject({ code: 'IMAGE_DIFFERS' });
+        await until(async () => (await agent.preflight(moving, owner)).status === 0, {
+          what: 'the pinned image is pulled by its digest',
+        });
+        expect(await startedRelease()).toBe('second');
+        await agent.stop(moving, owner);
+
+        const unknown = `sha256:${'0'.repeat(64)}`;
+        dataRecords.pin = { ...pin(), id: unknown, digests: [unknown] };
+        for (const verb of ['preflight', 'checkPresent', 'start'] as const)
+          await expect
+            .poll(async () => (await agent[verb](moving, owner)).code, { timeout: 30_000 })
+            .toBe('IMAGE_DIFFERS');
+        expect(isPopulated(cgroup)).not.toBe(true);
       });
 
       it('never runs if the engine starts it after the kill', async () => {

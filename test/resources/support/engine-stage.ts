@@ -68,7 +68,8 @@ const server = require('node:net').createServer();
 server.listen(0, '127.0.0.1', () => process.send('listens', server, () => server.close()));`;
 
 /**
- * Offers the files of `busyboxImage` under every name. Reference: OCI Distribution Specification, "Pull".
+ * Offers the present files of `busyboxImage` under every tag, and earlier ones by their digests.
+ * Reference: OCI Distribution Specification, "Pull".
  *
  * @param besidePid listens in the network of this process, and not in ours
  */
@@ -79,14 +80,19 @@ export async function startRegistry(directory: string, besidePid?: number): Prom
     blobs.set(digest, bytes);
     return { mediaType: `application/vnd.oci.image.${type}`, digest, size: bytes.length };
   };
-  const config = describe('config.v1+json', readFileSync(join(directory, 'config.json')));
-  const layers = [describe('layer.v1.tar', readFileSync(join(directory, 'layer.tar')))];
-  const manifest = Buffer.from(JSON.stringify({ schemaVersion: 2, config, layers }));
-  const { mediaType } = describe('manifest.v1+json', manifest);
+  const publish = () => {
+    const config = describe('config.v1+json', readFileSync(join(directory, 'config.json')));
+    const layers = [describe('layer.v1.tar', readFileSync(join(directory, 'layer.tar')))];
+    const manifest = Buffer.from(JSON.stringify({ schemaVersion: 2, config, layers }));
+    return describe('manifest.v1+json', manifest);
+  };
   const server = createServer(({ url = '' }, response) => {
-    const body = blobs.get(url.split('/').at(-1) ?? '') ?? manifest;
+    const { mediaType, digest } = publish();
+    const wanted = url.split('/').at(-1) ?? '';
+    const body = blobs.get(wanted.startsWith('sha256:') ? wanted : digest);
+    if (body === undefined || url.includes('unknown')) return response.writeHead(404).end();
     const headers = { 'content-type': mediaType, 'content-length': body.length };
-    response.writeHead(url.includes('unknown') ? 404 : 200, headers).end(body);
+    return response.writeHead(200, headers).end(body);
   });
   if (besidePid === undefined) server.listen(0, '127.0.0.1');
   else {

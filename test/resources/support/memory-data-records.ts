@@ -1,12 +1,15 @@
 /** The records of services' data, as the cluster would keep them. */
+import type { ImagePin } from '../../../src/cluster/image-pin.ts';
 import type { DataRecord, DataStamp, ExpectedData } from '../../../src/cluster/service-data.ts';
 import { assert } from '../../../src/lib/assert.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
-import type { DataRecords } from '../../../src/resources/agent.ts';
+import type { DataRecords, ImageRecord } from '../../../src/resources/agent.ts';
 
 export class MemoryDataRecords implements DataRecords {
   /** The last finding about any service. */
   unsafeRestart: string | null = null;
+  /** Of any container. */
+  pin: ImagePin | null = null;
   readonly #expected = new Map<string, ExpectedData>();
 
   expected(resource: string): ExpectedData {
@@ -36,6 +39,15 @@ export class MemoryDataRecords implements DataRecords {
 
   restartFinding(): string | null {
     return this.unsafeRestart;
+  }
+
+  imageRecord(_resource: string, image: string): ImageRecord {
+    return {
+      pin: this.pin,
+      commit: async (launch) => {
+        this.pin = { parameters: { image }, ...launch };
+      },
+    };
   }
 
   /** Pretends that another node has made the record. */

@@ -10,7 +10,7 @@
  * An engine may finish a start after its client was killed. So the cgroup stays frozen between two runs.
  *
  * A container does not start while its data would stay behind in a move (`stranded.ts`). One that runs already goes on,
- * and holds back each planned stop (`data-watch.ts`).
+ * and holds back each planned stop (`data-watch.ts`). `image-choice.ts` says which image starts.
  */
 
 import { dirname } from 'node:path';
@@ -45,11 +45,9 @@ import { WIND_UP_MS } from '../../programs/start-progress.ts';
 import { ApplicationAgent } from '../application/agent.ts';
 import { DataWatch } from './data-watch.ts';
 import { type Container, engineOf } from './engines.ts';
-import { ImageSupply } from './image-supply.ts';
-import { inspectorOf } from './inspection.ts';
+import { ImageChoice } from './image-choice.ts';
 import { containerSchema } from './manifest.ts';
 import { placeOf, writeFiles } from './place.ts';
-import { judgeVolumes } from './stranded.ts';
 
 type ContainerAction = Action<typeof containerSchema>;
 type Resource = Omit<ContainerAction, 'signal'>;
@@ -66,7 +64,7 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   readonly suspendsStart = () => true;
   readonly #options: Options;
   readonly #clients: ApplicationAgent;
-  readonly #supplies = new Map<string, ImageSupply>();
+  readonly #images: ImageChoice;
   readonly #watches = new Map<string, DataWatch>();
   /** The cgroups of the containers that have started, until they are sealed. */
   readonly #open = new Set<string>();
@@ -77,6 +75,7 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     super();
     this.#options = options;
     this.#clients = new ApplicationAgent({ ...options, runsTools: true });
+    this.#images = new ImageChoice(options);
   }
 
   readonly freezeSteps: NonNullable<ResourceAgent['freezeSteps']> = (definition, context) => {
@@ -88,7 +87,8 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   readonly checkPresent = this.verb(async (action) => {
     const [program = ''] = engineOf(action.parameters).info;
     if (!(await isInstalled(program))) return noProgram(program);
-    return await this.#judgeImage(action, 'obtain');
+    const isRunning = this.#lives(action);
+    return await abortable(this.#images.obtain(action, { isRunning }), action.signal);
   });
 
   readonly checkNextStart = this.verb(async (action) => {
@@ -107,12 +107,11 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     if (outcome.status !== 0) return outcome;
     // Without a client, these are the frozen processes of a start that came too late.
     if (inhabited) await this.#seal(action);
-    const supply = this.#supply(action);
-    const image = await supply.check();
-    if (image.status !== 0) return image;
+    const image = await this.#images.check(action);
     // A start would otherwise have to ask what an earlier daemon has left.
-    this.#watch(action).glance(action);
-    return await judgeVolumes(supply.volumes, action);
+    if (image.status === 0 || image.code === 'CONTAINER_VOLUME_UNMAPPED')
+      this.#watch(action).glance(action);
+    return image;
   }
 
   protected override onPrepare(action: ContainerAction): Promise<Outcome> {
@@ -120,22 +119,26 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   }
 
   protected async onStart(action: ContainerAction): Promise<Outcome> {
-    const supply = this.#supply(action);
-    const image = await abortable(supply.require(), action.signal);
-    if (image.status !== 0) return image;
     const { name, cgroup, variablesFile } = placeOf(action);
     try {
-      const space = this.#clients.runs(action) ? OK : await this.#freeUpSpace(action);
-      if (space.status !== 0) {
-        supply.forget();
-        return space;
+      const image = this.#clients.runs(action)
+        ? action.parameters.image
+        : await this.#freeUpSpace(action);
+      if (typeof image !== 'string') {
+        this.#images.forget(action);
+        return image;
       }
       const readiness = ['command', ...engineOf(action.parameters).exists(name)];
+      const client = this.#client(action, { readiness }, image);
       const context = { ...action, programCgroup: cgroup };
-      const outcome = await this.#clients.start(this.#client(action, { readiness }), context);
-      if (outcome.status !== 0) supply.forget();
-      else this.#open.add(cgroup);
-      if (outcome.status !== 0 || isPopulated(cgroup) === true) return outcome;
+      const outcome = await this.#clients.start(client, context);
+      if (outcome.status !== 0) {
+        const ignored = this.#images.whyTagIsIgnored(action);
+        this.#images.forget(action);
+        return ignored === null ? outcome : { ...outcome, detail: `${ignored}; ${outcome.detail}` };
+      }
+      this.#open.add(cgroup);
+      if (isPopulated(cgroup) === true) return outcome;
       await this.#remove(action);
       return failed('CONTAINER_ESCAPED', `its probe succeeded, but no process runs in ${cgroup}`);
     } finally {
@@ -189,12 +192,15 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     const outcome = await this.#clients.monitor(this.#client(action), action);
     if (outcome.status === 7 && !this.#lives(action)) return outcome;
     this.#watch(action).glance(action);
+    this.#images.pinRunning(action, placeOf(action).name);
     const finding = this.#reportFinding(action);
     const isDetached = outcome.status === 7;
     // Such a container would not start again, so the loss of its client is no reason to restart it.
     if (finding !== null && (outcome.status === 0 || isDetached))
       return { ...failed('CONTAINER_VOLUME_UNMAPPED', finding), status: 190 };
-    return isDetached ? failed('CONTAINER_DETACHED', outcome.detail) : outcome;
+    if (isDetached) return failed('CONTAINER_DETACHED', outcome.detail);
+    const ignored = outcome.status === 0 ? this.#images.whyTagIsIgnored(action) : null;
+    return ignored === null ? outcome : { ...failed('IMAGE_TAG_MOVED', ignored), status: 190 };
   }
 
   protected override onWatch(action: ContainerAction, changed: Changed): void {
@@ -233,14 +239,6 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     });
   }
 
-  /** Judges the image that the tag names at this moment. */
-  async #judgeImage(action: ContainerAction, how: 'inspect' | 'obtain'): Promise<Outcome> {
-    const supply = this.#supply(action);
-    const image = await abortable(supply[how](), action.signal);
-    if (image.status !== 0) return image;
-    return await abortable(judgeVolumes(supply.volumes, action), action.signal);
-  }
-
   /** Waits for the container's end. If the engine refuses, the kernel brings the usual signal. */
   async #stopWithoutClient(action: ContainerAction): Promise<void> {
     const { cgroup } = placeOf(action);
@@ -256,30 +254,31 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     await pollUntil(bound, () => isPopulated(cgroup) !== true);
   }
 
-  /** Removes what the last run has left, and opens the cgroup if the container may start. */
-  async #freeUpSpace(action: ContainerAction): Promise<Outcome> {
+  /** Removes what the last run has left, and opens the cgroup if the container may start. Answers with its image. */
+  async #freeUpSpace(action: ContainerAction): Promise<string | Outcome> {
     const place = placeOf(action);
     await this.#seal(action);
     const watch = this.#watch(action);
     const secured = await abortable(watch.secure(action), action.signal);
     if (secured.status !== 0) return secured;
-    const [verdict] = await Promise.all([
-      this.#judgeImage(action, 'inspect'),
+    const [launch] = await Promise.all([
+      abortable(this.#images.require(action), action.signal),
       this.#remove(action),
     ]);
-    if (verdict.status !== 0) return verdict;
+    if (typeof launch !== 'function') return launch;
     await abortable(checkVolumes(action), action.signal);
     await writeFiles(place, {
       ...variablesIn(action.parameters.environment),
       ...(await readEnvironmentFile(action)),
       ...this.#clients.variables(action),
     });
+    const image = await abortable(launch(action.signal), action.signal);
     action.signal.throwIfAborted();
     createCgroup(place.cgroup);
     this.#opening.add(place.cgroup);
     await thawCgroup(place.cgroup, this.#bound(action));
     watch.noteLaunch(action);
-    return OK;
+    return image;
   }
 
   async #remove(action: ContainerAction): Promise<void> {
@@ -300,9 +299,13 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   }
 
   /** The engine's client, as an application. */
-  #client(action: Resource, defaults: Record<string, Parameter> = {}): ResourceDefinition {
+  #client(
+    action: Resource,
+    defaults: Record<string, Parameter> = {},
+    image = action.parameters.image,
+  ): ResourceDefinition {
     const engine = engineOf(action.parameters);
-    const container = this.#container(action);
+    const container = { ...this.#container(action), image };
     const passed = Object.entries(action.parameters).flatMap(([key, value]) =>
       PASSED_ON.includes(key) && value !== undefined ? [[key, value] as const] : [],
     );
@@ -312,20 +315,7 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   }
 
   #container(action: Resource): Container {
-    return { ...action.parameters, ...placeOf(action), info: this.#supply(action).info };
-  }
-
-  #supply({ parameters }: Resource): ImageSupply {
-    const { image } = parameters;
-    const key = `${parameters.engine} ${image}`;
-    const make = () =>
-      new ImageSupply({
-        ...this.#options,
-        engine: engineOf(parameters),
-        inspector: inspectorOf(parameters),
-        image,
-      });
-    return this.#supplies.getOrInsertComputed(key, make);
+    return { ...action.parameters, ...placeOf(action), info: this.#images.infoFor(action) };
   }
 
   #watch(action: Resource): DataWatch {

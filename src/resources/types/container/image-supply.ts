@@ -13,7 +13,7 @@ import { SingleFlight } from '../../../linux/single-flight.ts';
 import { OK, type Outcome } from '../../agent.ts';
 import { failed, outcomeOf } from '../../outcome.ts';
 import type { Engine } from './engines.ts';
-import { ASK_TIMEOUT_MS, type Inspector, lastOutput } from './inspection.ts';
+import { ASK_TIMEOUT_MS, type Image, type Inspector, lastOutput } from './inspection.ts';
 
 const KEEP_GOOD_MS: Millis = 30_000;
 const KEEP_BAD_MS: Millis = 3_000;
@@ -26,14 +26,19 @@ type Options = {
   readonly log: (line: string) => void;
   readonly engine: Engine;
   readonly inspector: Inspector;
+  /** For messages. */
   readonly image: string;
+  /** The engine may know the image by any of these. */
+  readonly references: readonly string[];
+  /** A registry may have it under any of these. */
+  readonly sources: readonly string[];
 };
 
 export class ImageSupply {
   /** What `Engine.info` printed last. */
   info = '';
-  /** What the image has declared when it was last found. */
-  volumes: readonly string[] = [];
+  /** What the engine had when it was last asked. */
+  found: Image | null = null;
   readonly #options: Options;
   readonly #flights = new SingleFlight<Outcome>();
   #last: Outcome | null = null;
@@ -46,10 +51,15 @@ export class ImageSupply {
     this.#options = options;
   }
 
+  /** Renews an old answer in the background. */
+  glance(): void {
+    if (this.#options.clock.now() >= this.#nextLookMs) void this.#look();
+  }
+
   /** Whether the engine answers and has the image. Begins a pull if the image is missing. */
   async check(): Promise<Outcome> {
     const { clock } = this.#options;
-    if (clock.now() >= this.#nextLookMs) void this.#look();
+    this.glance();
     const outcome = this.#last ?? (await this.#look());
     if (outcome.code === 'IMAGE_MISSING' && clock.now() >= this.#nextPullMs) void this.#pull();
     return outcome;
@@ -57,17 +67,23 @@ export class ImageSupply {
 
   /** Waits for the pull. An owner needs that when a new definition names another image. */
   async require(): Promise<Outcome> {
-    const outcome = this.#last?.status === 0 ? this.#last : await this.#look();
+    const outcome = await this.refresh();
     return outcome.code === 'IMAGE_MISSING' ? await this.#pull() : outcome;
+  }
+
+  /** Like `inspect`, but it also reads `info` unless that is known. */
+  async refresh(): Promise<Outcome> {
+    if (this.#last?.status === 0) return await this.inspect();
+    return await this.#look();
   }
 
   /** Reads the image again, because its tag may have moved since the last check. Pulls nothing. */
   async inspect(): Promise<Outcome> {
-    const { inspector, image } = this.#options;
-    const volumes = await inspector.imageVolumes(image);
-    if (volumes === null) return failed('IMAGE_MISSING', image);
-    this.volumes = volumes;
-    return OK;
+    const { inspector, image, references } = this.#options;
+    let found: Image | null = null;
+    for (const reference of references) found ??= await inspector.image(reference);
+    this.found = found;
+    return found === null ? failed('IMAGE_MISSING', image) : OK;
   }
 
   /** Before an edit stops the old container: pulls a missing image, and says so if that takes a while. */
@@ -107,17 +123,16 @@ export class ImageSupply {
     if (info.status !== 0 || this.info === '') {
       return failed('CONTAINER_ENGINE_DOWN', lastOutput(info.stderr));
     }
-    return await this.inspect();
+    const outcome = await this.inspect();
+    // This node may need the image after somebody has pulled its tag anew.
+    await this.found?.hold();
+    return outcome;
   }
 
   #pull(): Promise<Outcome> {
-    const { clock, log, engine, image } = this.#options;
+    const { clock, log, image } = this.#options;
     return this.#flights.ask('pull', async () => {
-      const outcome = await outcomeOf(async () => {
-        const pulled = await run(engine.pull(image), { timeoutMs: PULL_TIMEOUT_MS, keep: 'end' });
-        if (pulled.status !== 0) return failed('IMAGE_MISSING', lastOutput(pulled.stderr));
-        return await this.inspect();
-      });
+      const outcome = await outcomeOf(() => this.#pullFromAnySource());
       this.#nextPullMs = clock.now() + PULL_PAUSE_MS;
       if (outcome.status === 0) {
         this.#last = OK;
@@ -126,5 +141,16 @@ export class ImageSupply {
       log(outcome.status === 0 ? `pulled ${image}` : `cannot pull ${image}: ${outcome.detail}`);
       return outcome;
     });
+  }
+
+  async #pullFromAnySource(): Promise<Outcome> {
+    const { engine, sources } = this.#options;
+    let reason = 'it has not come from a registry';
+    for (const source of sources) {
+      const pulled = await run(engine.pull(source), { timeoutMs: PULL_TIMEOUT_MS, keep: 'end' });
+      if (pulled.status === 0) return await this.inspect();
+      reason = lastOutput(pulled.stderr);
+    }
+    return failed('IMAGE_MISSING', reason);
   }
 }

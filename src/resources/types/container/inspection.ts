@@ -1,9 +1,10 @@
 /**
- * Asks an engine for the volumes of an image, and for the mounts of a container.
+ * Asks an engine for the identity and the volumes of an image, and for the mounts of a container.
  *
  * Reference: podman-inspect(1), docker-inspect(1), ctr(8); OCI Image Specification, "Image Index".
  */
 import { z } from 'zod';
+import { DIGEST_LIMIT, type ImageIdentity } from '../../../cluster/image-pin.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import { parseJson } from '../../../lib/json.ts';
@@ -14,8 +15,21 @@ import { type Layout, type Mapping, mapping, ofType } from './mappings.ts';
 
 export const ASK_TIMEOUT_MS: Millis = 60_000;
 
+/** An image that the engine has. */
+export type Image = ImageIdentity & {
+  readonly volumes: readonly string[];
+  /**
+   * Resolves with a name for `run` that means this image wherever its tag moves.
+   *
+   * @throws HoldfastError CONTAINER_ENGINE_DOWN
+   */
+  hold(): Promise<string>;
+};
+
 /** A container that the engine has, whether or not it runs. */
 export type Existing = Layout & {
+  /** Null: the engine has its image no longer. */
+  readonly image: Image | null;
   /**
    * Makes the engine keep these places beyond the container's end. Resolves with the name of what holds them, or with
    * null if the end does not delete them anyway.
@@ -25,7 +39,7 @@ export type Existing = Layout & {
 
 /** Each call may throw HoldfastError CONTAINER_ENGINE_DOWN. Null: the engine has no such thing. */
 export type Inspector = {
-  imageVolumes(image: string): Promise<readonly string[] | null>;
+  image(reference: string): Promise<Image | null>;
   container(name: string): Promise<Existing | null>;
 };
 
@@ -58,7 +72,9 @@ const keys = z
   .nullish()
   .transform((table) => Object.keys(table ?? {}));
 const configSchema = z.object({ Volumes: keys }).nullish();
-const imageSchema = z.tuple([z.object({ Config: configSchema })]);
+const imageSchema = z.tuple([
+  z.object({ Id: z.string(), RepoDigests: z.array(z.string()).nullish(), Config: configSchema }),
+]);
 const mountSchema = z.object({
   Type: z.string(),
   Name: z.string().optional(),
@@ -75,14 +91,29 @@ const containerSchema = z.tuple([
   }),
 ]);
 
+function existing(image: Image | null, parts: Pick<Existing, 'mappings' | 'keep'>): Existing {
+  return { image, imageVolumes: image?.volumes ?? [], ...parts };
+}
+
+/** The name under which a registry has the image with this digest. `image` may have a tag, a digest or both. */
+export function byDigest(image: string, digest: string): string {
+  return `${image.replace(/(:[^/:@]*)?(@.*)?$/, '')}@${digest}`;
+}
+
 /**
  * `--rm` deletes the anonymous volumes of a container, except those that another container uses. So a container that
  * is never started keeps them.
  */
 function podmanOrDocker(program: string): Inspector {
-  const imageVolumes: Inspector['imageVolumes'] = async (image) => {
-    const found = await read([program, 'image', 'inspect', image], imageSchema);
-    return found && (found[0].Config?.Volumes ?? []);
+  const image: Inspector['image'] = async (reference) => {
+    const found = await read([program, 'image', 'inspect', reference], imageSchema);
+    if (found === null) return null;
+    const [{ Id, RepoDigests, Config }] = found;
+    // Podman leaves out the algorithm.
+    const id = Id.includes(':') ? Id : `sha256:${Id}`;
+    const digests = new Set(RepoDigests?.map((name) => name.replace(/.*@/, '')));
+    const volumes = Config?.Volumes ?? [];
+    return { id, digests: [...digests].slice(0, DIGEST_LIMIT), volumes, hold: async () => id };
   };
   const container: Inspector['container'] = async (name) => {
     const found = await read([program, 'container', 'inspect', name], containerSchema);
@@ -105,9 +136,9 @@ function podmanOrDocker(program: string): Inspector {
       ),
       ...HostConfig.Tmpfs.map((directory) => mapping('memory', directory)),
     ];
-    return { imageVolumes: (await imageVolumes(Image)) ?? [], mappings, keep };
+    return existing(await image(Image), { mappings, keep });
   };
-  return { imageVolumes, container };
+  return { image, container };
 }
 
 const descriptorSchema = z.object({
@@ -136,20 +167,20 @@ const infoSchema = z.object({
 const ARCHITECTURE = process.arch === 'x64' ? 'amd64' : process.arch;
 
 /** An index lists all platforms, but the node has pulled only some. */
-async function volumesBelow(digest: string): Promise<readonly string[] | null> {
+async function configBelow(digest: string): Promise<Pick<Image, 'id' | 'volumes'> | null> {
   const get = (wanted: string) => ['ctr', 'content', 'get', wanted];
   const manifest = await read(get(digest), manifestSchema);
   if (manifest === null) return null;
   if ('config' in manifest) {
     const found = await read(get(manifest.config.digest), z.object({ config: configSchema }));
-    return found && (found.config?.Volumes ?? []);
+    return found && { id: manifest.config.digest, volumes: found.config?.Volumes ?? [] };
   }
   const native = manifest.manifests.filter(
     ({ platform }) => (platform?.architecture ?? ARCHITECTURE) === ARCHITECTURE,
   );
   for (const entry of new Set([...native, ...manifest.manifests])) {
-    const volumes = await volumesBelow(entry.digest);
-    if (volumes !== null) return volumes;
+    const config = await configBelow(entry.digest);
+    if (config !== null) return config;
   }
   return null;
 }
@@ -159,10 +190,18 @@ async function volumesBelow(digest: string): Promise<readonly string[] | null> {
  * so it also gets the later writes of a container that runs.
  */
 const containerd: Inspector = {
-  async imageVolumes(image) {
-    const table = await outputOf(['ctr', 'images', 'list', `name=="${image}"`], ABSENT);
+  async image(reference) {
+    const table = await outputOf(['ctr', 'images', 'list', `name=="${reference}"`], ABSENT);
     const digest = /\s(sha\d+:[\da-f]+)\s/.exec(table ?? '')?.[1];
-    return digest === undefined ? null : await volumesBelow(digest);
+    const config = digest && (await configBelow(digest));
+    if (!config) return null;
+    // containerd runs an image only by a name, and deletes one that has lost its last name.
+    const hold = async () => {
+      const name = byDigest(reference, digest);
+      if (name !== reference) await outputOf(['ctr', 'images', 'tag', reference, name], TAKEN);
+      return name;
+    };
+    return { ...config, digests: [digest], hold };
   },
   async container(name) {
     const info = await read(['ctr', 'containers', 'info', name], infoSchema);
@@ -178,7 +217,7 @@ const containerd: Inspector = {
     const mappings = info.Spec.mounts.map(({ type, source, destination: directory, options }) =>
       ofType(type, { directory, source, isReadOnly: options.includes('ro') }),
     );
-    return { imageVolumes: (await containerd.imageVolumes(info.Image)) ?? [], mappings, keep };
+    return existing(await containerd.image(info.Image), { mappings, keep });
   },
 };
 

@@ -18,6 +18,7 @@ const NOTES = '/var/lib/notes';
 /** It stores each line that is not empty, and answers with all that it has. */
 const SERVER = `trap exit TERM
 nc -ll -p 8080 -e sh -c 'read line; [ -z "$line" ] || echo $line >> ${NOTES}/all; cat ${NOTES}/all' & wait`;
+const NEWER_SERVER = SERVER.replace('cat ', 'echo newer; cat ');
 
 const PODMAN = `mkdir -p /etc/containers; cd /etc/containers
 cat > storage.conf <<END
@@ -49,7 +50,9 @@ beforeAll(async () => {
     timeouts: { detectionMs: 2_000, leaseMs: 6_000 },
     async prepare(lab) {
       const image = busyboxImage(join(lab.directory, 'image'), SERVER, [NOTES]);
+      const newer = busyboxImage(join(lab.directory, 'newer'), NEWER_SERVER, [NOTES]);
       for (const node of lab.nodes) {
+        copyFileSync(newer, join(node.share, 'newer.tar'));
         copyFileSync(image, join(node.share, 'image.tar'));
         await node.ok(PODMAN);
       }
@@ -150,6 +153,35 @@ test('an edit to an image that cannot be pulled is refused before anything stops
   const { output } = await stage.apply([{ ...group, resources: mistyped }], '--yes');
   expect(output).toMatch(/RESTART_UNSAFE.*IMAGE_MISSING/s);
   expect(await stage.group('web')).toMatchObject({ epoch, served: true });
+});
+
+const checkOf = async (standby: string) =>
+  (await stage.group('web'))?.preflight.find(({ node }) => node === standby);
+
+test('a pull on the owner changes nothing after a crash, and `status` says so', async () => {
+  await stage.ok(2, 'podman load -q -i /lab/newer.tar && podman kill --all');
+  await expect
+    .poll(async () => (await stage.run(2, 'holdfast status')).output, POLLING)
+    .toContain('IMAGE_TAG_MOVED');
+  expect(await notes()).toBe('order-42\norder-43');
+});
+
+test('a restart takes the image that was pulled on the owner, and no node starts the older one', async () => {
+  await stage.ok(2, 'holdfast move web node1');
+  await stage.ok(1, 'podman load -q -i /lab/newer.tar && holdfast restart web');
+  expect(await notes()).toBe('newer\norder-42\norder-43');
+  await expect.poll(() => checkOf('node3'), POLLING).toMatchObject({ code: 'IMAGE_DIFFERS' });
+  expect((await stage.run(1, 'holdfast status')).output).toMatch(/node3 cannot take web/);
+  expect((await stage.run(1, 'holdfast move web node3')).output).toContain('IMAGE_DIFFERS');
+});
+
+test('a node that has both images takes over with the newer one, whichever the tag names', async () => {
+  await stage.ok(2, 'podman load -q -i /lab/image.tar');
+  await stage.ok(1, 'holdfast move web node2');
+  await stage.ok(2, 'holdfast restart web container');
+  expect(await notes()).toBe('newer\norder-42\norder-43');
+  await stage.ok(3, 'podman load -q -i /lab/newer.tar');
+  await expect.poll(() => checkOf('node3'), POLLING).toMatchObject({ eligible: true });
 });
 
 test('a new group from the recipe without --volume is refused, and `apply` names the path', async () => {
