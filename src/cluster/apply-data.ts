@@ -44,12 +44,12 @@ export const recordData: GroupRule<'record-data'> = (state, group, command) => {
   const { program = 'version', version } = record;
   const detail = version === '' ? resource : `${resource}, ${program} ${version}`;
   const line = { event: 'data-recorded', node, detail } as const;
-  // Clients change the needs and the collations, and must not be able to flood the history.
-  const isNews = !isEqual(before && withoutNeeds(before.record), withoutNeeds(record));
+  const isNews = !isEqual(before && newsIn(before.record), newsIn(record));
   return acceptGroup(state, withExpectedData(group, service, after), isNews ? line : undefined);
 };
 
-const withoutNeeds = ({ needs: _needs, sorting: _sorting, ...rest }: DataRecord) => rest;
+/** Clients change the needs and the collations, and must not flood the history. Edits explain the addresses. */
+const newsIn = ({ needs: _needs, sorting: _sorting, ips: _ips, ...rest }: DataRecord) => rest;
 
 function acceptanceIn(expected: ExpectedData): Pick<DataRecord, 'collationOf'> {
   const collationOf = acceptedNode(expected);

@@ -49,7 +49,10 @@ export const NEW_PROGRAM_LEVEL = 4;
 /** From this level on, a duration in a file needs a unit (`bare-timeouts.ts`). */
 export const UNIT_LEVEL = 4;
 
-/** From this level on, a record of data says how they sort text, and an operator can accept a node that differs. */
+/**
+ * From this level on, a record of data says how they sort text and where their server has listened. An operator can
+ * accept a node that sorts differently.
+ */
 export const COLLATION_LEVEL = 4;
 
 /** From this level on, a container may have `disposable`, and the log knows its image and its stranded data. */
@@ -87,7 +90,7 @@ const NEWER_MIRROR_FIELDS = ['generation', 'growth', 'lineage', 'over', 'rollbac
 
 /** The level that a release must know to apply the command. */
 export function levelNeeded(command: Command): number {
-  if (namesCollation(command)) return COLLATION_LEVEL;
+  if (usesNewerRecord(command)) return COLLATION_LEVEL;
   if (hasKeyDisposable(command) || 'renewsImages' in command) return CONTAINER_LEVEL;
   if (usesNewerMirror(command)) return GENERATION_LEVEL;
   if (command.kind === 'define-group' && command.isDown) return ROLLBACK_LEVEL;
@@ -108,9 +111,9 @@ function usesNewerMirror(command: Command): boolean {
   return command.kind.startsWith('mirror-') && NEWER_MIRROR_FIELDS.some((key) => key in command);
 }
 
-function namesCollation(command: Command): boolean {
+function usesNewerRecord(command: Command): boolean {
   if (command.kind !== 'record-data') return 'collationOf' in command;
-  return 'sorting' in command.record || 'collationOf' in command.record;
+  return ['sorting', 'collationOf', 'ips'].some((key) => key in command.record);
 }
 
 function namesProgram(command: Command): boolean {

@@ -53,6 +53,8 @@ export const dataRecordSchema = fields({
   /** The local accounts of the service's users, as `NAME=UID:GID`, `@GROUP=GID` or `NAME in @GROUP`. */
   fileOwners: list(text).optional(),
   needs: list(needSchema).optional(),
+  /** The floating addresses at which the server has listened, the newest last. Missing: that is not known. */
+  ips: list(name).optional(),
   sorting: sortingSchema.optional(),
   collationOf,
 });

@@ -32,7 +32,7 @@ const PROPOSAL_TIMEOUT_MS: Millis = 5_000;
 /** Leaves out the fields that an older member would refuse. */
 function atLevel(level: number, record: DataRecord): DataRecord {
   if (level >= COLLATION_LEVEL) return record;
-  const { sorting: _sorting, ...unsorted } = record;
+  const { sorting: _sorting, ips: _ips, ...unsorted } = record;
   const { program: _program, needs: _needs, ...oldest } = unsorted;
   return level >= PROGRAM_LEVEL ? unsorted : oldest;
 }

@@ -43,6 +43,8 @@ import { addSyncOption, refuseBtrfs, requireSyncOption } from './sync-mount.ts';
 /** Any other error, such as a command that cannot run, says nothing about a start on another node. */
 const ABOUT_THE_DATA = /^(SERVICE_|PATH_NOT_TRUSTED)/;
 
+const EARLIER_IPS = 16;
+
 export type DataOptions = StampOptions & {
   readonly node: NodeId;
   /** The mount points of the group. */
@@ -146,6 +148,7 @@ export async function auditData(
   await completeRecord(options);
   const opening = await auditOpening(inspection, options);
   const warning = await outcomeOf(async () => {
+    await noteIps(options);
     await noteFileOwners(options, inspection);
     const ofNode = await outcomeOf(() => checkNode(inspection));
     await inspection.audit?.();
@@ -340,6 +343,14 @@ async function ownMark(options: DataOptions, found: FoundData): Promise<Mark> {
       : { version: version ?? '' };
   await options.commit({ identity: own.identity, ...release, accounts: recordedAccounts(site) });
   return own;
+}
+
+/** A rollback may return to an earlier address, so the record keeps those too. */
+async function noteIps({ record: recordNow, site, commit }: DataOptions): Promise<void> {
+  const record = recordNow();
+  if (record === null || site.ips.every((ip) => record.ips?.includes(ip))) return;
+  const earlier = (record.ips ?? []).filter((ip) => !site.ips.includes(ip));
+  await commit({ ...record, ips: [...earlier.slice(-EARLIER_IPS), ...site.ips] });
 }
 
 /** Users come and go while the server runs, so the record follows the accounts of the node that serves. */

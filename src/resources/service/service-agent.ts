@@ -152,8 +152,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     this.#nodeChecks.forget(site.run);
     this.#auditPace.forget(site.run);
     this.#unready.add(keyOf(action));
-    const untried = action.resources.filter(({ name }) => action.newAddresses?.includes(name));
-    const addedIps = this.#unservedIps(action).filter((ip) => ipsOf(untried).includes(ip));
+    const addedIps = this.#unservedIps(action).filter((ip) => isAdded(action, ip));
     const launcher = new Launcher({
       optionsOf,
       prefix,
@@ -563,6 +562,12 @@ function placeOf({ group, name, needs, resources, parameters }: Resource) {
   const cache = `/var/cache/holdfast.${group}/${name}`;
   const { directory, port } = parameters;
   return { directory, port, group, run, cache, addresses, ips, endpoints };
+}
+
+/** Whether the address is new to the group, or an edit of `needs` has made it new to this server. */
+function isAdded(action: ServiceAction, ip: string): boolean {
+  const untried = action.resources.filter(({ name }) => action.newAddresses?.includes(name));
+  return ipsOf(untried).includes(ip) || recordOf(action)?.ips?.includes(ip) === false;
 }
 
 function addressesOf(resources: Resource['resources']): readonly string[] {

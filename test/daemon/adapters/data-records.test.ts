@@ -4,11 +4,12 @@ import type { Command } from '../../../src/cluster/command.ts';
 import {
   BASE_LEVEL,
   COLLATION_LEVEL,
+  CONTAINER_LEVEL,
   levelNeeded,
   PROGRAM_LEVEL,
 } from '../../../src/cluster/level.ts';
 import { dataRecordsOf } from '../../../src/daemon/adapters/data-records.ts';
-import { takingOver } from '../../cluster/a-cluster.ts';
+import { definition, group, resource, takingOver } from '../../cluster/a-cluster.ts';
 
 const record = { identity: 'first', version: '', accounts: [] };
 
@@ -71,6 +72,7 @@ it.each([BASE_LEVEL, PROGRAM_LEVEL, COLLATION_LEVEL])(
         ...record,
         program: 'Valkey',
         needs: [],
+        ips: ['10.0.0.9'],
         sorting: { libc: '', icu: '', orders: {}, uses: [] },
       },
       new AbortController().signal,
@@ -78,3 +80,23 @@ it.each([BASE_LEVEL, PROGRAM_LEVEL, COLLATION_LEVEL])(
     expect(submit.mock.calls.map(([command]) => levelNeeded(command))).toEqual([level]);
   },
 );
+
+it.each([
+  ['shop', CONTAINER_LEVEL, true],
+  ['shop', CONTAINER_LEVEL - 1, false],
+  ['exporter', CONTAINER_LEVEL, false],
+])('the image of the container %s at level %d is pinned: %s', async (name, level, isPinned) => {
+  const resources = [
+    resource('disk', 'disk'),
+    resource('shop', 'container', ['disk']),
+    resource('exporter', 'container'),
+  ];
+  const web = { ...group(takingOver), definition: { ...definition('web'), resources } };
+  const submit = vi.fn(async (_: Command): Promise<Applied> => ({ ok: true, epoch: 7 }));
+  const log = { state: () => ({ ...takingOver, level, groups: { web } }), submit };
+  const records = dataRecordsOf(log, { group: 'web', node: 'n1', epoch: 7 });
+  const launch = { id: 'sha256:0a', digests: [] };
+  await records.imageRecord?.(name, 'shop:1')?.commit(launch, new AbortController().signal);
+  const expected = isPinned ? [{ kind: 'pin-image', pin: launch, replaces: null }] : [];
+  expect(submit.mock.calls.map(([command]) => command)).toMatchObject(expected);
+});

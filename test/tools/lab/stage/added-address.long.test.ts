@@ -7,7 +7,7 @@ import { Stage, type WrittenGroup } from './stage.ts';
 
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 180_000 });
 
-const [FIRST, SECOND] = [floatingAddress(0), floatingAddress(1)];
+const [FIRST, SECOND, THIRD] = [floatingAddress(0), floatingAddress(1), floatingAddress(2)];
 
 let stage: Stage;
 let wider: WrittenGroup;
@@ -16,11 +16,10 @@ const ask = (address: string, sql: string) =>
   stage.client(
     `PGCONNECT_TIMEOUT=2 ${POSTGRESQL_BIN}/psql -XAtw -h ${address} -U postgres -c '${sql}' 2>/dev/null || true`,
   );
-const consentTo = async (addresses: string) =>
-  stage.ok(
-    nodeNumber(String((await stage.group('shop'))?.owner)),
-    `echo "listen_addresses = '${addresses}'" >> /srv/shop/data/postgresql.conf`,
-  );
+const onOwner = async (command: string) =>
+  stage.ok(nodeNumber(String((await stage.group('shop'))?.owner)), command);
+const consentTo = (addresses: string) =>
+  onOwner(`echo "listen_addresses = '${addresses}'" >> /srv/shop/data/postgresql.conf`);
 
 beforeAll(async () => {
   const timeouts = { detectionMs: 2_000, leaseMs: 6_000 };
@@ -52,4 +51,23 @@ test('if the group has stopped for that edit, its start is refused until the ope
   await consentTo(`${FIRST}, ${SECOND}`);
   await stage.ok(1, 'holdfast start shop');
   expect(await ask(SECOND, 'select 1')).toBe('1');
+});
+
+test('a server that is open already gets no address that its group has served for another resource', async () => {
+  const third = { name: 'third', type: 'floating-ip', address: `${THIRD}/24` };
+  const beside = { ...wider, resources: [...wider.resources, third] };
+  expect((await stage.apply([beside], '--yes')).status).toBe(0);
+  await onOwner("sed -i '/^listen_addresses/d' /srv/shop/data/postgresql.conf");
+  await expect
+    .poll(async () => (await stage.run(1, 'holdfast status')).output, { timeout: 90_000 })
+    .toContain('SERVICE_WITHOUT_LOGIN');
+
+  await stage.ok(1, 'holdfast stop shop');
+  await stage.apply([{ ...wider, resources: wider.resources.toSpliced(-1, 0, third) }], '--yes');
+  expect((await stage.run(1, 'holdfast start shop')).output).toContain('SERVICE_WITHOUT_LOGIN');
+  expect(await ask(THIRD, 'select 1')).toBe('');
+
+  await stage.apply([beside], '--yes');
+  await stage.ok(1, 'holdfast start shop');
+  expect([await ask(SECOND, 'select 1'), await ask(THIRD, 'select 1')]).toEqual(['1', '']);
 });
