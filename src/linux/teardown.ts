@@ -59,8 +59,3 @@ type Step =
       readonly address: string;
       readonly node: string;
     };
-
-/** Whether an agent's steps for a freeze reach any process. Otherwise its resource stays active. */
-export function freezesProcesses(steps: readonly Teardown[]): boolean {
-  return steps.some(({ kind }) => kind === 'freeze-cgroup');
-}

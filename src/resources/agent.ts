@@ -239,3 +239,13 @@ export type ResourceAgent = {
     context: Omit<ActionContext, 'signal'>,
   ): readonly Teardown[];
 };
+
+/** Whether a freeze reaches all of the resource. Otherwise a part of it may stay active without a lease. */
+export function freezesCompletely(
+  agent: ResourceAgent | undefined,
+  definition: ResourceDefinition,
+  context: Omit<ActionContext, 'signal'>,
+): boolean {
+  const steps = agent?.mayActOutside ? null : agent?.freezeSteps?.(definition, context);
+  return (steps ?? []).some(({ kind }) => kind === 'freeze-cgroup');
+}

@@ -16,10 +16,10 @@ import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { GroupId, Millis, NodeId } from '../../lib/ids.ts';
 import { abortable, withDeadline } from '../../linux/deadline.ts';
-import { freezesProcesses } from '../../linux/teardown.ts';
 import { adoptWithRetries } from '../../resources/adopt.ts';
 import {
   type ActionContext,
+  freezesCompletely,
   OK,
   type Outcome,
   type Progress,
@@ -332,9 +332,7 @@ export class Executor {
   }
 
   #isProcess({ definition, context }: Attempt): boolean {
-    const agent = this.#ports.agents.get(definition.type);
-    if (agent?.mayActOutside) return false;
-    return freezesProcesses(agent?.freezeSteps?.(definition, context) ?? []);
+    return freezesCompletely(this.#ports.agents.get(definition.type), definition, context);
   }
 
   #afterFreeze(attempt: Attempt): Pick<ActionEnd, 'staysActive'> {

@@ -17,7 +17,8 @@ import type { LeaseEnd } from '../../lease/node-lease.ts';
 import type { GroupId, NodeId } from '../../lib/ids.ts';
 import { parseJson } from '../../lib/json.ts';
 import { valuesAt } from '../../lib/map.ts';
-import { freezesProcesses, type Teardown } from '../../linux/teardown.ts';
+import type { Teardown } from '../../linux/teardown.ts';
+import { freezesCompletely } from '../../resources/agent.ts';
 import { classOf } from '../../resources/manifests.ts';
 import { STOP_WITHIN_MS } from '../../resources/run/supervisor.ts';
 import type { FreezeScope, GroupContext, GuardianOutput } from '../effects.ts';
@@ -308,9 +309,8 @@ export class GuardianLink {
       .filter((resource) => isApplication(resource) && !idle.includes(resource.name))
       .map((resource) => {
         const agent = this.#ports.agents.get(resource.type);
-        const steps = agent?.freezeSteps?.(resource, context) ?? null;
-        const isComplete = !agent?.mayActOutside && freezesProcesses(steps ?? []);
-        return freezes === 'completely' && !isComplete ? null : steps;
+        if (freezes === 'completely' && !freezesCompletely(agent, resource, context)) return null;
+        return agent?.freezeSteps?.(resource, context) ?? null;
       });
     if (lists.includes(null)) return undefined;
     return { steps: lists.flatMap((steps) => steps ?? []), forMs: LONGEST_LAPSE_MS };
