@@ -83,7 +83,10 @@ export const deleteGroup: GroupRule<'delete-group'> = (state, group, { group: na
   const records = state.level >= BASE_LEVEL && { serviceData: group.serviceData ?? [] };
   const leftovers = group.abandoned && { abandoned: group.abandoned };
   const doubts = group.bareTimeoutsMs && { bareTimeoutsMs: group.bareTimeoutsMs };
-  const past = { leftClean, fencedEpoch, diskWriters, ...records, ...leftovers, ...doubts };
+  // An image that has never served may simply be broken, and its author builds it again under the same tag.
+  const pins = group.images && group.servedEpoch > 0 && { images: group.images };
+  const disks = { leftClean, fencedEpoch, diskWriters };
+  const past = { ...disks, ...records, ...leftovers, ...doubts, ...pins };
   const restorable = [...state.restorable, { ...defined, past }].slice(-RESTORABLE_LIMIT);
   const after = { ...state, groups: without(state.groups, name), deleted, restorable };
   return accept(after, { event: 'deleted', group: name, epoch, detail: `by ${by}`, defined });

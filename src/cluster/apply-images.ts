@@ -10,9 +10,10 @@ export function pinOf({ images = [] }: GroupState, image: string): ImagePin | nu
 }
 
 /** A late proposal must not undo a newer pin, so the command names the image that it replaces. */
-export const pinImage: GroupRule<'pin-image'> = (state, group, { node, pin, replaces }) => {
+export const pinImage: GroupRule<'pin-image'> = (state, group, { pin, replaces }) => {
   const { definition, edit, images = [] } = group;
-  if (group.owner !== node) return refuse('NOT_OWNER', `${node} does not own ${definition.group}`);
+  if (group.owner !== pin.node)
+    return refuse('NOT_OWNER', `${pin.node} does not own ${definition.group}`);
   const before = pinOf(group, pin.parameters.image);
   if (before !== null && before.id !== replaces && !isSameImage(before, pin))
     return refuse('IMAGE_DIFFERS', `${before.id} has had the data`);
@@ -24,15 +25,17 @@ export const pinImage: GroupRule<'pin-image'> = (state, group, { node, pin, repl
   return acceptGroup(state, { ...group, images: [...others, pin] });
 };
 
-/** An operator restarts these resources on the group's owner. */
+/** An operator restarts these resources. On an owner that has not launched an image yet, its tag may name any. */
 export function withRenewedImages(group: GroupState, names: readonly string[]): GroupState {
   const { definition, owner, images } = group;
-  if (images === undefined || owner === null) return group;
+  if (images === undefined) return group;
   const restarted = imagesOf({
     resources: definition.resources.filter(({ name }) => names.includes(name)),
   });
-  const renewed = (pin: ImagePin) =>
-    restarted.includes(pin.parameters.image) ? { ...pin, renewsOn: owner } : pin;
+  const renewed = (pin: ImagePin): ImagePin =>
+    pin.node === owner && restarted.includes(pin.parameters.image)
+      ? { ...pin, mayRenew: true }
+      : pin;
   return { ...group, images: images.map(renewed) };
 }
 

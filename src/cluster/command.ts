@@ -273,12 +273,7 @@ export const commandSchema = z.discriminatedUnion('kind', [
   // The owner has found why a running service would not start again. Null: it would.
   kind('judge-restart', { ...guard, resource: name, unsafe: text.nullable() }),
   // The owner launches a container only after this entry. `replaces` is the id of the pin that it has seen.
-  kind('pin-image', {
-    ...guard,
-    node: name,
-    pin: fields(imagePinFields),
-    replaces: name.nullable(),
-  }),
+  kind('pin-image', { ...guard, pin: fields(imagePinFields), replaces: name.nullable() }),
   // An operator lets the next start of a service adopt other data, or create them if `mayBeEmpty`.
   kind('accept-data', {
     group: name,

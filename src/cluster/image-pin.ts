@@ -2,7 +2,7 @@
  * A tag can name different images on different nodes, and nothing in two images says which program is the newer one.
  * So the log *pins* the image that has had a group's data, and no other one starts under that name by itself.
  */
-import type { z } from 'zod';
+import { z } from 'zod';
 import { fields, list, name, text } from '../lib/schema.ts';
 
 export const DIGEST_LIMIT = 8;
@@ -18,14 +18,16 @@ export const imagePinFields = {
   /** The name is a parameter, so that read-only users do not see it. */
   parameters: fields({ image: text }),
   ...identityFields,
-  /** The id of the other image that the tag named on the owner at the last launch. It may be an older one. */
+  /** Of the last launch. */
+  node: name,
+  /** The id of another image that the tag named there at that time. It may be an older one. */
   passedOver: name.optional(),
 };
 
 export const imagePinSchema = fields({
   ...imagePinFields,
-  /** An operator has ordered a restart on this node. It takes an image that was pulled there since the last launch. */
-  renewsOn: name.optional(),
+  /** An operator has ordered a restart on `node`. It takes an image that was pulled there since the last launch. */
+  mayRenew: z.literal(true).optional(),
 });
 
 export type ImagePin = z.infer<typeof imagePinSchema>;

@@ -174,6 +174,8 @@ const dataPastFields = {
   bareTimeoutsMs: list(finite).optional(),
   /** Only release 0.2.0 adds to this, or reads it (`level-2-edits.ts`). */
   abandoned: table(fields({ node: name, epoch })).optional(),
+  /** The images that have had the data (`image-pin.ts`). Missing: none. */
+  images: list(imagePinSchema).optional(),
 };
 
 /**
@@ -255,8 +257,6 @@ export const groupStateSchema = fields({
   orders: table(resourceOrderSchema).optional(),
   /** By container: why its data would stay behind (`stranded-data.ts`). Missing: none. */
   strandedData: table(fields({ epoch, reason: text })).optional(),
-  /** The images that have had the data (`image-pin.ts`). Missing: none. */
-  images: list(imagePinSchema).optional(),
   /** The resources in maintenance. */
   unmanaged: list(name),
   /** An operator wants only this resource and what it needs (`up-to.ts`). */

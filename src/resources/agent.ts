@@ -101,7 +101,10 @@ export type ImageRecord = {
   /** As this node had applied the log when it handed out the record. Null: no image has had the data yet. */
   readonly pin: ImagePin | null;
   /** Replaces `pin`, unless it says the same. It resolves and throws as `DataRecords.commit` does. */
-  commit(launch: Omit<ImagePin, 'parameters' | 'renewsOn'>, signal: AbortSignal): Promise<void>;
+  commit(
+    launch: Omit<ImagePin, 'parameters' | 'node' | 'mayRenew'>,
+    signal: AbortSignal,
+  ): Promise<void>;
 };
 
 export type Progress = {

@@ -12,7 +12,6 @@ import {
   founded,
   group,
   onN1,
-  onN2,
   refusal,
   releaseTo,
   resource,
@@ -31,10 +30,11 @@ const define = (expectedRevision: number, ...resources: ResourceDefinition[]): C
   by: 'op',
   inPlace: true,
 });
-const pin = (id: string, replaces: string | null, image = SHOP): Command => ({
+const pin = (id: string, replaces: string | null, image = SHOP, node = 'n1'): Command => ({
   kind: 'pin-image',
-  ...onN1,
-  pin: { parameters: { image }, id, digests: [] },
+  group: 'web',
+  expectedEpoch: 1,
+  pin: { parameters: { image }, node, id, digests: [] },
   replaces,
 });
 const order = (resource: string, verb: 'restart' | 'reload'): Command => ({
@@ -45,26 +45,26 @@ const order = (resource: string, verb: 'restart' | 'reload'): Command => ({
   by: 'op',
 });
 const pinsIn = (state: ClusterState) =>
-  group(state).images?.map(({ id, renewsOn }) => (renewsOn ? `${id} renews on ${renewsOn}` : id));
+  group(state).images?.map(({ id, node, mayRenew }) => (mayRenew ? `${id} renews on ${node}` : id));
 
-const PINNED = applyAll(
+const LAUNCHED = applyAll(
   founded,
   { kind: 'set-level', level: CONTAINER_LEVEL },
   define(1, box('shop', SHOP), box('cache', 'cache:1')),
   assign('web', 0, 'n1'),
   pin('a', null),
   pin('c', null, 'cache:1'),
-  { kind: 'serving', ...onN1, timings: [] },
 );
+const PINNED = applyAll(LAUNCHED, { kind: 'serving', ...onN1, timings: [] });
 
 it('a pin outlasts its owner', () => {
   const moved = applyAll(PINNED, releaseTo('n2'), stoppedN1, assign('web', 1, 'n2'));
-  expect(pinOf(group(moved), SHOP)).toEqual({ parameters: { image: SHOP }, id: 'a', digests: [] });
+  expect(pinOf(group(moved), SHOP)).toMatchObject({ id: 'a', node: 'n1' });
   expect(pinOf(group(moved), 'shop:2')).toBeNull();
 });
 
 it('only the owner replaces a pin, and only one that it has seen', () => {
-  expect(refusal(PINNED, { ...pin('b', 'a'), ...onN2 })).toBe('NOT_OWNER');
+  expect(refusal(PINNED, pin('b', 'a', SHOP, 'n2'))).toBe('NOT_OWNER');
   const renewed = applyAll(PINNED, pin('b', 'a'));
   expect(pinsIn(renewed)).toEqual(['c', 'b']);
   expect(refusal(renewed, pin('a', null))).toBe('IMAGE_DIFFERS');
@@ -81,6 +81,32 @@ it("only an operator's restart allows another image, and only until the next lau
   expect(after(order('shop', 'restart'), pin('a', 'a'))).toEqual(['c', 'a']);
   expect(after(ordered)).toEqual(['a renews on n1', 'c renews on n1']);
   expect([ordered, pin('a', null)].map(levelNeeded)).toEqual([CONTAINER_LEVEL, CONTAINER_LEVEL]);
+});
+
+it('a restart allows no other image on an owner that has not launched the pinned one', () => {
+  const onN2 = { group: 'web', expectedEpoch: 2, node: 'n2' };
+  const moved = applyAll(PINNED, releaseTo('n2'), stoppedN1, assign('web', 1, 'n2'));
+  const ordered = applyAll(
+    moved,
+    { kind: 'serving', ...onN2, timings: [] },
+    order('shop', 'restart'),
+  );
+  expect(pinsIn(ordered)).toEqual(['a', 'c']);
+});
+
+it.each([
+  ['has served', PINNED, ['a', 'c']],
+  ['has never served', LAUNCHED, undefined],
+])('a group that %s is deleted and defined again', (_, before, pins) => {
+  const deletion: Command = { kind: 'delete-group', group: 'web', by: 'op' };
+  const again = applyAll(
+    before,
+    releaseTo(null),
+    stoppedN1,
+    deletion,
+    define(0, box('shop', SHOP)),
+  );
+  expect(pinsIn(again)).toEqual(pins);
 });
 
 it('the pin of a removed container stays while a rollback may bring that container back', () => {

@@ -80,10 +80,10 @@ export function dataRecordsOf(
       return {
         pin: before,
         async commit(launch, signal) {
-          const pin = { parameters: { image }, ...launch };
+          const pin = { parameters: { image }, node, ...launch };
           const replaces = before?.id ?? null;
           if (!isEqual(before, pin))
-            await commit({ kind: 'pin-image', ...guard, node, pin, replaces }, signal);
+            await commit({ kind: 'pin-image', ...guard, pin, replaces }, signal);
         },
       };
     },

@@ -245,8 +245,7 @@ export const WORST_CASES: Cases = {
       {
         group: service.group,
         expectedEpoch: 2,
-        node: 'n2',
-        pin: { parameters: { image: 'shop:1' }, id: 'sha256:0a', digests: [] },
+        pin: { parameters: { image: 'shop:1' }, node: 'n2', id: 'sha256:0a', digests: [] },
         replaces: null,
       },
     ],

@@ -159,8 +159,7 @@ export function everyCommand(): readonly Command[] {
     {
       ...guard,
       kind: 'pin-image',
-      node: 'n1',
-      pin: { parameters: { image: 'shop:1' }, id: 'sha256:0a', digests: ['sha256:0b'] },
+      pin: { parameters: { image: 'shop:1' }, node: 'n1', id: 'sha256:0a', digests: ['sha256:0b'] },
       replaces: null,
     },
     { ...guard, kind: 'judge-restart', resource: 'db', unsafe: 'a local tablespace' },

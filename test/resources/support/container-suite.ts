@@ -248,8 +248,8 @@ mkdir -p /data; echo $NOTE > /data/early; echo yes > /out/told; while sleep 0.05
           expect(await agent.start(moving, records)).toMatchObject({ status: 0, detail: '' });
           return textOf(path('told')).split(',')[0];
         };
-        const restarted = (renewsOn: string) => {
-          dataRecords.pin = { ...pin(), renewsOn };
+        const restarted = (node: string) => {
+          dataRecords.pin = { ...pin(), node, mayRenew: true };
           return startedRelease();
         };
         onTestFinished(() => void busyboxImage(root, SCRIPT, ['/data/']));
@@ -286,6 +286,15 @@ mkdir -p /data; echo $NOTE > /data/early; echo yes > /out/told; while sleep 0.05
         });
         expect(await startedRelease()).toBe('second');
         await agent.stop(moving, owner);
+
+        // A new node does not pull the tag, which names another image in the registry.
+        const fresh = app({ image: image('fresh') });
+        await pullRelease('third');
+        await until(async () => (await agent.preflight(fresh, owner)).status === 0);
+        expect(await agent.start(fresh, owner)).toMatchObject({ status: 0 });
+        await agent.stop(fresh, owner);
+        expect(pin()).toMatchObject({ id });
+        expect(logged).not.toContain(`pulled ${image('fresh')}`);
 
         const unknown = `sha256:${'0'.repeat(64)}`;
         dataRecords.pin = { ...pin(), id: unknown, digests: [unknown] };

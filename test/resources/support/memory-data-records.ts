@@ -4,6 +4,7 @@ import type { DataRecord, DataStamp, ExpectedData } from '../../../src/cluster/s
 import { assert } from '../../../src/lib/assert.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
 import type { DataRecords, ImageRecord } from '../../../src/resources/agent.ts';
+import { contextOf } from './definitions.ts';
 
 export class MemoryDataRecords implements DataRecords {
   /** The last finding about any service. */
@@ -45,7 +46,7 @@ export class MemoryDataRecords implements DataRecords {
     return {
       pin: this.pin,
       commit: async (launch) => {
-        this.pin = { parameters: { image }, ...launch };
+        this.pin = { parameters: { image }, node: contextOf().node, ...launch };
       },
     };
   }

@@ -87,8 +87,7 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
   readonly checkPresent = this.verb(async (action) => {
     const [program = ''] = engineOf(action.parameters).info;
     if (!(await isInstalled(program))) return noProgram(program);
-    const isRunning = this.#lives(action);
-    return await abortable(this.#images.obtain(action, { isRunning }), action.signal);
+    return await abortable(this.#images.obtain(action), action.signal);
   });
 
   readonly checkNextStart = this.verb(async (action) => {

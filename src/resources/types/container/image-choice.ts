@@ -38,18 +38,21 @@ export class ImageChoice {
 
   /** For a standby. It answers from the last look at the engine, and begins a pull of what is missing. */
   async check(container: Container): Promise<Outcome> {
-    const seen = await this.#tagged(container).check();
-    const chosen = await this.#choose(container, pinOf(container), seen, 'check');
+    const [tagged, pin] = [this.#tagged(container), pinOf(container)];
+    // The tag may have moved in the registry, so it is only the last resort for a pinned image.
+    const pullsTag = pin === null || this.#pinned(container, pin).hasPullFailed;
+    const seen = await (pullsTag ? tagged.check() : tagged.recall());
+    const chosen = await this.#choose(container, pin, seen, 'check');
     return 'status' in chosen ? chosen : OK;
   }
 
-  /** Before an operator's command. It may be a restart of the running container, so a pulled image must fit too. */
-  async obtain(container: Container, { isRunning }: { isRunning: boolean }): Promise<Outcome> {
+  /** Before an operator's command. It may be a restart, so an image that was pulled for it must fit too. */
+  async obtain(container: Container): Promise<Outcome> {
     const [tagged, pin] = [this.#tagged(container), pinOf(container)];
     const chosen = await this.#choose(container, pin, await tagged.inspect(), 'obtain');
     if ('status' in chosen) return chosen;
     const { found } = tagged;
-    const mayRenew = isRunning && pin !== null && found !== null && isPulledSince(pin, found);
+    const mayRenew = pin !== null && found !== null && isPulledSince(pin, found, container);
     return mayRenew ? await judgeVolumes(found.volumes, container) : OK;
   }
 
@@ -155,13 +158,13 @@ function pinOf(container: Container): ImagePin | null {
   return recordOf(container)?.pin ?? null;
 }
 
-function allows(pin: ImagePin, ofTag: Image, { node }: Container): boolean {
-  return isSameImage(pin, ofTag) || (pin.renewsOn === node && isPulledSince(pin, ofTag));
+function allows(pin: ImagePin, ofTag: Image, container: Container): boolean {
+  return isSameImage(pin, ofTag) || (pin.mayRenew === true && isPulledSince(pin, ofTag, container));
 }
 
-/** Holds only on the node of the last launch. */
-function isPulledSince(pin: ImagePin, ofTag: Image): boolean {
-  return !isSameImage(pin, ofTag) && ofTag.id !== pin.passedOver;
+/** Whether this node has made the last launch, and its tag has moved since. */
+function isPulledSince(pin: ImagePin, ofTag: Image, { node }: Container): boolean {
+  return pin.node === node && !isSameImage(pin, ofTag) && ofTag.id !== pin.passedOver;
 }
 
 function differenceText({ parameters }: Container, pin: ImagePin, ofTag: Image): string {

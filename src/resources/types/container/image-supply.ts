@@ -39,6 +39,8 @@ export class ImageSupply {
   info = '';
   /** What the engine had when it was last asked. */
   found: Image | null = null;
+  /** Of the last pull. */
+  hasPullFailed = false;
   readonly #options: Options;
   readonly #flights = new SingleFlight<Outcome>();
   #last: Outcome | null = null;
@@ -56,11 +58,16 @@ export class ImageSupply {
     if (this.#options.clock.now() >= this.#nextLookMs) void this.#look();
   }
 
-  /** Whether the engine answers and has the image. Begins a pull if the image is missing. */
+  /** Whether the engine answers and has the image, by the last look. */
+  async recall(): Promise<Outcome> {
+    this.glance();
+    return this.#last ?? (await this.#look());
+  }
+
+  /** Like `recall`, but it begins a pull if the image is missing. */
   async check(): Promise<Outcome> {
     const { clock } = this.#options;
-    this.glance();
-    const outcome = this.#last ?? (await this.#look());
+    const outcome = await this.recall();
     if (outcome.code === 'IMAGE_MISSING' && clock.now() >= this.#nextPullMs) void this.#pull();
     return outcome;
   }
@@ -134,6 +141,7 @@ export class ImageSupply {
     return this.#flights.ask('pull', async () => {
       const outcome = await outcomeOf(() => this.#pullFromAnySource());
       this.#nextPullMs = clock.now() + PULL_PAUSE_MS;
+      this.hasPullFailed = outcome.status !== 0;
       if (outcome.status === 0) {
         this.#last = OK;
         this.#awaited = null;

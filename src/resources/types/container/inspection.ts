@@ -198,8 +198,9 @@ const containerd: Inspector = {
     // containerd runs an image only by a name, and deletes one that has lost its last name.
     const hold = async () => {
       const name = byDigest(reference, digest);
-      if (name !== reference) await outputOf(['ctr', 'images', 'tag', reference, name], TAKEN);
-      return name;
+      if (name === reference) return name;
+      // containerd 2 normalizes the new name, and prints it.
+      return (await outputOf(['ctr', 'images', 'tag', reference, name], TAKEN))?.trim() ?? name;
     };
     return { ...config, digests: [digest], hold };
   },
