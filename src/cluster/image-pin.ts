@@ -33,7 +33,7 @@ export const imagePinSchema = fields({
 export type ImagePin = z.infer<typeof imagePinSchema>;
 export type ImageIdentity = Pick<ImagePin, 'id' | 'digests'>;
 
-export function isSameImage(one: ImageIdentity, other: ImageIdentity): boolean {
-  const known = [one.id, ...one.digests];
+export function isSameImage(image: ImageIdentity, other: ImageIdentity): boolean {
+  const known = [image.id, ...image.digests];
   return [other.id, ...other.digests].some((digest) => known.includes(digest));
 }
