@@ -1,8 +1,8 @@
 /** As `opening.programs.test.ts`, with the builds that Debian 12 lacks. */
-import { describe, it, vi } from 'vitest';
-import { serving } from '../../tools/contract/service-steps.ts';
+import { describe, expect, it, vi } from 'vitest';
+import { serving, start } from '../../tools/contract/service-steps.ts';
 import { provideBuild } from '../../tools/sandbox/builds.ts';
-import { expectAdopted, expectConsent, expectServingOpenly, LOCAL } from './opening.ts';
+import { CODE, expectAdopted, expectConsent, expectServingOpenly, LOCAL } from './opening.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
 
@@ -23,9 +23,18 @@ it('Valkey is refused without its protected mode', async () => {
   await expectConsent(`${LOCAL}; protected-mode no`, program);
 });
 
-it('an account of MySQL without a password raises an alert', async () => {
-  const service = await serving('mysql-8');
-  await service.shell(`echo bind-address=127.0.0.1 >> $data/my.cnf
-    ${provideBuild('mysql-8')}/bin/mysql --no-defaults -S $run/socket -e "create user guest@'10.%'"`);
-  await expectServingOpenly(service);
-});
+it.each(['mysql-8', 'mysql-9'] as const)(
+  'an open account of %s raises an alert, and keeps new data from starting',
+  async (build) => {
+    const service = await serving(build);
+    await service.shell(`echo bind-address=127.0.0.1 >> $data/my.cnf
+      ${provideBuild(build)}/bin/mysql --no-defaults -S $run/socket -e "create user guest@'10.%'"`);
+    await expectServingOpenly(service);
+    await service.act('stop');
+    service.records.accept('mysql');
+    await service.expectRefusal(CODE, /guest@10/);
+    await service.shell('echo bind-address=0.0.0.0 >> $data/my.cnf');
+    await start(service);
+    expect(await service.read()).toEqual(['first']);
+  },
+);

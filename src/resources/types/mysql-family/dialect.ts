@@ -13,8 +13,8 @@ export type Dialect = {
   /** Both give a line `USER@HOST` for each account that is not locked, and that admits a client without any proof. */
   readonly accountsWithoutPassword: {
     readonly query: string;
-    /** Changes nothing. Missing: only a running server can read its accounts. */
-    readonly beforeStart?: (site: Site, setup: Setup) => Promise<string>;
+    /** Changes nothing. Empty if only a running server can read these data. */
+    readonly beforeStart: (site: Site, setup: Setup) => Promise<string>;
   };
   /** With `skip-grant-tables`, the server still opens its TCP port. */
   readonly listensWithoutGrants: boolean;

@@ -35,10 +35,8 @@ export function openings(
     },
     async openByAccounts() {
       if (address === undefined) return null;
-      const accounts = setup.isOfStart
-        ? await beforeStart?.(site, setup)
-        : (await ask(query)).stdout;
-      const account = accounts?.match(/.+/g)?.find((name) => !LOOPBACK.test(name));
+      const accounts = setup.isOfStart ? await beforeStart(site, setup) : (await ask(query)).stdout;
+      const account = accounts.match(/.+/g)?.find((name) => !LOOPBACK.test(name));
       if (account === undefined) return null;
       return { cause: causeOf(`the account ${account}`, 'give it a password') };
     },

@@ -11,6 +11,7 @@ import {
   requireDatabase,
 } from '../mysql-family/family.ts';
 import { lastValue, type Option, optionsOf } from '../mysql-family/options.ts';
+import { accountsWithoutPassword } from './accounts.ts';
 import { canRead, identify } from './versions.ts';
 
 const MYSQL: Dialect = {
@@ -29,11 +30,7 @@ const MYSQL: Dialect = {
   essentials: ['mysql', 'mysql.ibd'],
   pluginsQuery: `select dl from mysql.plugin union select dl from mysql.func
     union select substring(component_urn, 8) from mysql.component where component_urn like 'file://%'`,
-  accountsWithoutPassword: {
-    query: `select concat(user, '@', host) from mysql.user
-      where plugin in ('caching_sha2_password', 'sha256_password', 'mysql_native_password')
-        and ifnull(authentication_string, '') = '' and account_locked = 'N' and ssl_type in ('', 'ANY')`,
-  },
+  accountsWithoutPassword,
   listensWithoutGrants: false,
   enforced: {},
   takesAddressList: () => true,
