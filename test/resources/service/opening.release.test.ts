@@ -31,7 +31,7 @@ it.each(['mysql-8', 'mysql-9'] as const)(
       ${provideBuild(build)}/bin/mysql --no-defaults -S $run/socket -e "create user guest@'10.%'"`);
     await expectServingOpenly(service);
     await service.act('stop');
-    service.records.accept('mysql');
+    service.records.accept(build);
     await service.expectRefusal(CODE, /guest@10/);
     await service.shell('echo bind-address=0.0.0.0 >> $data/my.cnf');
     await start(service);
