@@ -296,6 +296,8 @@ await story('wrong: a partition table that changed', WHOLE, async (stack) => {
   setUuid(a.medium, XFS);
   const outcome = await stack.attempt('start');
   setUuid(a.device, PARTITION);
+  // After a write, udev makes the kernel's partitions anew. The next start must come later, to remove them.
+  sh('udevadm settle');
   refused(outcome, 'PARTITION_CHANGED', `has 2 \\(${XFS}.*restore the table`);
 });
 
