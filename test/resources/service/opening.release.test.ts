@@ -32,7 +32,12 @@ it.each(['mysql-8', 'mysql-9'] as const)(
     await expectServingOpenly(service);
     await service.act('stop');
     service.records.accept(build);
-    await service.expectRefusal(CODE, /guest@10/);
+    // Even a read-only server changes the time of its directory, so `expectRefusal` is too strict.
+    const listing = () => service.shell("find $data -mindepth 1 -printf '%p %s %T@\\n' | sort");
+    const before = await listing();
+    const detail = expect.stringContaining('guest@10');
+    expect(await service.act('start')).toMatchObject({ code: CODE, detail });
+    expect(await listing()).toBe(before);
     await service.shell('echo bind-address=0.0.0.0 >> $data/my.cnf');
     await start(service);
     expect(await service.read()).toEqual(['first']);

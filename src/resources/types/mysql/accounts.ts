@@ -11,10 +11,11 @@ const QUERY = `select concat(user, '@', host) from mysql.user
     and ifnull(authentication_string, '') = '' and account_locked = 'N' and ssl_type in ('', 'ANY')`;
 
 /** The server in the further arguments answers the query $1. It works in $0. */
-const ASK_A_SERVER = `rm -rf "$0"; mkdir "$0"; trap 'rm -rf "$0"' EXIT
+const ASK_A_SERVER = `rm -rf "$0"; mkdir -p "$0/sessions"; trap 'rm -rf "$0"' EXIT
 printf "%s into outfile '%s/accounts';\\nshutdown;\\n" "$1" "$0" > "$0/query.sql"; shift
 timeout --foreground --signal=KILL 60 "$@" --init-file="$0/query.sql" \\
-  --tmpdir="$0" --secure-file-priv="$0" --pid-file="$0/pid" >&2
+  --tmpdir="$0" --secure-file-priv="$0" --pid-file="$0/pid" \\
+  --innodb-temp-tablespaces-dir="$0/sessions" --innodb-temp-data-file-path="$0/ibtmp1:12M:autoextend" >&2
 cat "$0/accounts"`;
 
 const READ_ONLY = [
