@@ -1,6 +1,6 @@
 /** The switch on the clients' network loses a VLAN, isolates its ports, or answers in the name of a node. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { CLIENT_ROUNDS } from '../../../../src/detector/client-network.ts';
+import { CLIENT_ROUNDS, ROUND_MS } from '../../../../src/detector/client-network.ts';
 import { powerLoss } from '../faults/machine.ts';
 import { missingVlan } from '../faults/network.ts';
 import { daemonHang } from '../faults/process.ts';
@@ -12,6 +12,8 @@ import { answered, groupWhen, hiccup, servedElsewhere } from './steps.ts';
 
 /** Longer than the way from a lost VLAN to the move. */
 const LONGER_THAN_A_MOVE_MS = 30_000;
+/** A link needs a hello and its answer, after the first round has opened the sockets. */
+const ROUNDS_TO_LINK = 5;
 
 /** Changes a flag of the node's port. The port is made again when the node boots. */
 const portWith = (flag: string, wanted: 'on' | 'off' = 'on') =>
@@ -73,6 +75,8 @@ async function loseVlanAfterPeers(round: Round): Promise<void> {
 /** The checkers `needless-harm` and `status` judge it. */
 async function isolatePorts(round: Round): Promise<void> {
   const { owner } = round.roles();
+  // Nodes that have never heard each other give no warning, and the group may be only a moment old.
+  await pause(ROUNDS_TO_LINK * ROUND_MS);
   for (const node of round.site.lab.nodes) await round.inject(portWith('isolated'), node);
   await pause(LONGER_THAN_A_MOVE_MS);
   await groupWhen(
