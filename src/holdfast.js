@@ -64,7 +64,7 @@ if (!bundled && /[\\/]node_modules[\\/]/.test(here)) {
   restartWith(process.execPath, ...process.execArgv, ...DAEMON_OPTIONS);
 } else if (major >= LEAST_NODE && process.argv[2] === '--release-mirrors') {
   // Only the guardian's program runs this.
-  const { main } = await import('./daemon/mirrors/release-mirrors.ts');
+  const { main } = await import('./daemon/mirror/io/release-mirrors.ts');
   await main(process.argv.slice(3));
 } else if (major >= LEAST_NODE) {
   const endSignal = firstEndSignal();

@@ -13,27 +13,27 @@ import { encryptsLocks } from './cluster/encryption.ts';
 import { soonMs } from './cluster/timing.ts';
 import { volumeOf } from './cluster/volume-queries.ts';
 import type { NodeConfig } from './config/types.ts';
-import { listenForEvidence } from './daemon/adapters/evidence-listener.ts';
-import { ExposureWatch } from './daemon/adapters/exposure-watch.ts';
-import { Growths } from './daemon/adapters/growths.ts';
-import { GuardianClient } from './daemon/adapters/guardian-client.ts';
-import { IcmpPings } from './daemon/adapters/icmp-pings.ts';
-import { inspect } from './daemon/adapters/inspect.ts';
-import { lostLargePings } from './daemon/adapters/large-pings.ts';
-import { MtuWatch } from './daemon/adapters/mtu-watch.ts';
-import { checkNextStart } from './daemon/adapters/next-start.ts';
-import { productionAgents } from './daemon/adapters/production-agents.ts';
-import { selfFence } from './daemon/adapters/self-fence.ts';
-import { commandsIn } from './daemon/consensus/replica.ts';
+import { IcmpPings } from './daemon/detector/io/icmp-pings.ts';
+import { lostLargePings } from './daemon/detector/io/large-pings.ts';
+import { MtuWatch } from './daemon/detector/io/mtu-watch.ts';
 import { Driver } from './daemon/driver.ts';
+import { listenForEvidence } from './daemon/lease/io/evidence-listener.ts';
+import { GuardianClient } from './daemon/lease/io/guardian-client.ts';
+import { selfFence } from './daemon/lease/io/self-fence.ts';
+import { restartWindowMs } from './daemon/lease/restart.ts';
+import { provenOwner } from './daemon/lease/teardown-evidence.ts';
 import { handLeadershipOver, leave } from './daemon/leave.ts';
 import { Lifecycle } from './daemon/lifecycle.ts';
-import { AddressFile } from './daemon/log/address-file.ts';
-import { hasLog, noteFirstStart, refuseForgottenLog } from './daemon/log/first-start.ts';
-import { LevelLogStore } from './daemon/log/level-log-store.ts';
-import { WatermarkFile } from './daemon/log/watermark-file.ts';
-import { restartWindowMs } from './daemon/owner/restart.ts';
-import { provenOwner } from './daemon/peers/teardown-evidence.ts';
+import { ExposureWatch } from './daemon/members/io/exposure-watch.ts';
+import { productionAgents } from './daemon/owner/io/production-agents.ts';
+import { Growths } from './daemon/questions/growths.ts';
+import { inspect } from './daemon/questions/inspect.ts';
+import { checkNextStart } from './daemon/questions/next-start.ts';
+import { AddressFile } from './daemon/raft/io/address-file.ts';
+import { hasLog, noteFirstStart, refuseForgottenLog } from './daemon/raft/io/first-start.ts';
+import { LevelLogStore } from './daemon/raft/io/level-log-store.ts';
+import { WatermarkFile } from './daemon/raft/io/watermark-file.ts';
+import { commandsIn } from './daemon/raft/replica.ts';
 import { Runtime } from './daemon/runtime.ts';
 import { longestLeaseMs, SystemdWatchdog } from './daemon/systemd-watchdog.ts';
 import { Recorder } from './daemon/trace/recorder.ts';
@@ -216,7 +216,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
       store: watermarks,
     },
     openWitness: async (address, roster) =>
-      (await import('./daemon/witness/open.ts')).openWitness(address, {
+      (await import('./daemon/witness/io/open.ts')).openWitness(address, {
         clusterId,
         identity,
         roster,

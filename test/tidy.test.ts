@@ -8,7 +8,7 @@ import { dirname, join, normalize, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { blockingProblems, EXCEPTIONS } from './tools/blocking-calls.ts';
-import { GUARDIAN, IMPURE, isIn, isPure } from './tools/pure-files.ts';
+import { GUARDIAN, isAdapter, isIn, isPure } from './tools/pure-files.ts';
 import { PATH_EXCEPTIONS, unsafePathProblems } from './tools/unsafe-paths.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -48,12 +48,16 @@ const IMPURITIES: readonly (readonly [RegExp, string])[] = [
 
 /** Files whose purpose is a port that adapters implement asynchronously. */
 const PORTS: ReadonlySet<string> = new Set([
+  'src/daemon/witness/store.ts',
   'src/lib/clock.ts',
   'src/mirror/port.ts',
   'src/raft/log-store.ts',
   'src/volume/lock-port.ts',
   'src/volume/port.ts',
 ]);
+
+/** It has only types and constants, which the daemon's parts share with the guardian. */
+const GUARDIAN_WIRE = `${GUARDIAN}messages.ts`;
 
 type Source = { readonly path: string; readonly text: string };
 
@@ -81,7 +85,7 @@ function directionProblems(source: Source): string[] {
     if (low < 0 || high < 0) return [`${source.path}: unknown module ${low < 0 ? to : from}`];
     if (source.path.startsWith(GUARDIAN) && !target.startsWith(GUARDIAN) && low > 1)
       return [`${source.path}: the guardian imports lib and linux only, not ${to}`];
-    if (isPure(source.path) && (to === 'linux' || isIn(IMPURE, target)) && from !== 'daemon')
+    if (isPure(source.path) && (to === 'linux' || isAdapter(target)) && target !== GUARDIAN_WIRE)
       return [`${source.path}: is pure, yet imports ${target}`];
     return low <= high ? [] : [`${source.path}: ${from} must not import ${to} (layers go down)`];
   });
@@ -298,7 +302,7 @@ const FOR_PEOPLE: readonly string[] = [
   'operator/view/served-since.ts',
   'cluster/history.ts',
   'cluster/state.ts',
-  'daemon/consensus/replica.ts',
+  'daemon/raft/replica.ts',
   'daemon/effects.ts',
   ...['observe', 'operator-view', 'status', 'volume-status', 'why-not-served'].map(
     (name) => `operator/view/${name}.ts`,

@@ -7,7 +7,7 @@ import { closeSync, fdatasyncSync, mkdirSync, openSync, writeSync } from 'node:f
 import { connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { LevelLogStore } from '../../src/daemon/log/level-log-store.ts';
+import { LevelLogStore } from '../../src/daemon/raft/io/level-log-store.ts';
 import { monotonicClock } from '../../src/linux/clock.ts';
 import { PAYLOAD_BYTES } from './load.ts';
 import { end, startModule } from './processes.ts';

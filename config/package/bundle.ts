@@ -25,7 +25,7 @@ const ENTRIES = {
   holdfast: 'src/holdfast.js',
   guardian: 'src/lease/guardian/main.ts',
   unmounter: join(root, 'src/linux/disk/unmounter/main.js'),
-  witness: join(root, 'src/daemon/witness/network/main.ts'),
+  witness: join(root, 'src/daemon/witness/io/network/main.ts'),
   // A test double that the demonstration needs. The daemon does not contain it.
   'emulated-storage': join(root, 'test/fencing/emulated/main.ts'),
 } as const;

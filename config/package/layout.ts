@@ -16,7 +16,7 @@ import {
 } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { SMALL_NODE } from '../../src/daemon/witness/network/argv.ts';
+import { SMALL_NODE } from '../../src/daemon/witness/io/network/argv.ts';
 import { completionScript } from '../../src/operator/cli/completion.ts';
 import { createProgram } from '../../src/operator/cli/program.ts';
 import { bundle, root } from './bundle.ts';

@@ -132,7 +132,7 @@ export type News =
   | OfKind<DetectorEffect, 'link-changed'>
   | OfKind<NodeEvent, 'log-problem' | 'woke-late'>;
 
-/** Outputs for `adapters/guardian-link.ts`. */
+/** Outputs for `lease/io/guardian-link.ts`. */
 export type GuardianOutput =
   /** An epoch begins here. `publishTo`: the addresses that get the proof of a teardown. */
   | {

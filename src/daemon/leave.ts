@@ -50,7 +50,7 @@ export async function handLeadershipOver(runtime: Runtime): Promise<void> {
 
 /**
  * The witness signs the successor's first entry at once. Without this node's acknowledgement, the successor would take
- * this node for barred, and would not leave the witness to the next daemon (`consensus/deference.ts`).
+ * this node for barred, and would not leave the witness to the next daemon (`witness/witness-precedence.ts`).
  */
 async function acknowledgeSuccessor(runtime: Runtime): Promise<void> {
   const { raft, replica, config } = runtime.driver;

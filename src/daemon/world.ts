@@ -50,7 +50,7 @@ export type Guardian = {
   stop(): Promise<void>;
 };
 
-/** With the tag that authenticates it (`adapters/ping-keys.ts`). */
+/** With the tag that authenticates it (`detector/io/ping-keys.ts`). */
 export type Tagged<T extends Ping> = T & { readonly tag: Uint8Array };
 
 /** Port: ICMP echo. Packets may be lost, late, repeated or forged. No call throws or waits. */

@@ -79,7 +79,7 @@ export const logWatermarksSchema = list(
     signature: bytes,
   }),
 );
-/** A member's signed word on how far its log was durable (`daemon/peers/rollback-guard.ts`). */
+/** A member's signed word on how far its log was durable (`daemon/members/rollback-guard.ts`). */
 export type LogWatermark = Readonly<z.infer<typeof logWatermarksSchema>[number]>;
 
 export const lapsesSchema = z.object({
@@ -136,17 +136,17 @@ export const heartbeatSchema = z.object({
   groups: list(localGroupSchema),
   /** The newest watermark of each member, as the sender knows it. Most heartbeats have none. */
   watermarks: logWatermarksSchema.optional(),
-  /** The sender's promise to the daemons with these incarnations (`daemon/peers/pulse-owner.ts`). */
+  /** The sender's promise to the daemons with these incarnations (`daemon/detector/pulse-owner.ts`). */
   pulse: z.object({ terms: id, revision: counter, watches: list(counter) }).optional(),
-  /** Only on the wire: the driver never sees it (`daemon/adapters/ping-keys.ts`). */
+  /** Only on the wire: the driver never sees it (`daemon/detector/io/ping-keys.ts`). */
   pingKey: id.optional(),
   /** Only for `why`. Missing: there was none. */
   lapses: lapsesSchema.optional(),
   /** Only for `why`, and only from the leader: the first few groups that wait. */
   waits: list(waitTimeSchema).optional(),
-  /** Only for `why`: the first few groups that wait on the sender (`daemon/adapters/owner-waits.ts`). */
+  /** Only for `why`: the first few groups that wait on the sender (`daemon/owner/io/owner-waits.ts`). */
   ownerWaits: list(ownerWaitSchema).optional(),
-  /** Only for operators: the first few (`daemon/adapters/leftovers.ts`). */
+  /** Only for operators: the first few (`daemon/owner/io/leftovers.ts`). */
   leftovers: list(leftoverSchema).optional(),
   /** Only for operators: through this path, another user can change the sender's own files. */
   exposed: name.optional(),

@@ -7,7 +7,7 @@
  *
  * A machine that was paused has not counted. So the pings to a dark peer carry a *mark*, until its kernel has one.
  *
- * The caller passes only authentic packets (`daemon/adapters/ping-keys.ts`), but they may be replayed.
+ * The caller passes only authentic packets (`daemon/detector/io/ping-keys.ts`), but they may be replayed.
  *
  * Reference: src/detector/README.md, "Failure detection"; RFC 9747 (BFD's echo).
  */

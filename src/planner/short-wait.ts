@@ -2,7 +2,7 @@
  * Decides whether the next owner of a group may rely on a dark owner's own silence. That owner's daemon may stand
  * still, so a fence must make each critical application harmless.
  *
- * Reference: src/daemon/peers/README.md, "The short wait".
+ * Reference: src/daemon/detector/README.md, "The short wait".
  */
 
 import { criticalIn } from '../cluster/critical.ts';

@@ -4,7 +4,7 @@
  *
  *   joining | adopting -> member -> left | expelled
  *
- * It has no clock. `daemon/volumes/membership.ts` adds the lease and all that repeats.
+ * It has no clock. `daemon/volume/membership.ts` adds the lease and all that repeats.
  */
 import type { MemberReport } from '../cluster/command.ts';
 import type { VolumeMember, VolumeState } from '../cluster/state.ts';

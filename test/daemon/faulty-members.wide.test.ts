@@ -1,6 +1,6 @@
 /** Members that have lost writes or send nonsense, in whole clusters on a virtual clock. */
 import { beforeEach, describe, expect, test } from 'vitest';
-import { placeAfter } from '../../src/daemon/peers/rollback-guard.ts';
+import { placeAfter } from '../../src/daemon/members/rollback-guard.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { clusterStatus } from '../../src/operator/view/status.ts';
 import { Cluster } from '../tools/simulation/cluster.ts';

@@ -9,7 +9,7 @@ import { failed } from '../../src/resources/outcome.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
 import { usingVolume } from '../volume/a-volume.ts';
 import { groupNamed, volumeNamed } from './a-group.ts';
-import { VolumeCluster } from './volumes/volume-cluster.ts';
+import { VolumeCluster } from './volume/volume-cluster.ts';
 
 const ALL = ['node1', 'node2', 'node3'];
 const GROUP = groupNamed('g', ['node1', 'node2']);

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { uniqueNameOf } from '../../src/cluster/identity.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
-import { survey } from '../../src/daemon/log/recovery.ts';
+import { survey } from '../../src/daemon/raft/io/recovery.ts';
 import { parseEmulated } from '../../src/fencing/devices/emulated/address.ts';
 import { EmulatedDevice } from '../../src/fencing/devices/emulated/client.ts';
 import { clusterTag, packKey } from '../../src/fencing/protocol/key.ts';

@@ -4,7 +4,7 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { WatermarkFile } from '../../src/daemon/log/watermark-file.ts';
+import { WatermarkFile } from '../../src/daemon/raft/io/watermark-file.ts';
 import { EmbeddedCluster, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
 import { until } from '../tools/lab/kernel/index.ts';
 

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { buildWitnessDeb } from '../../config/package/deb.ts';
-import { witnessFootprint } from '../daemon/witness/footprint.ts';
+import { witnessFootprint } from '../daemon/witness/io/footprint.ts';
 import { HOLDFAST } from '../tools/demo/embedded-cluster.ts';
 import { dataFrom, holdfast, joinWith, on, workspace } from './support/workspace.ts';
 

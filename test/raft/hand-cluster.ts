@@ -25,7 +25,7 @@ import type {
   Restored,
   SnapshotMeta,
 } from '../../src/raft/types.ts';
-import { appended, compacted, EMPTY_DISK } from '../daemon/log/memory-log-store.ts';
+import { appended, compacted, EMPTY_DISK } from '../daemon/raft/io/memory-log-store.ts';
 import { configuration, entriesOf, OPTIONS } from './bench.ts';
 import { ClusterChecker, checkStep } from './invariants.ts';
 

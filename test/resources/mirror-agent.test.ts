@@ -1,4 +1,4 @@
-/** The agent `mirror` above a stand-in for the runner. `test/daemon/mirrors` has both in a cluster. */
+/** The agent `mirror` above a stand-in for the runner. `test/daemon/mirror/io` has both in a cluster. */
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { OK, type ResourceAgent } from '../../src/resources/agent.ts';
 import { type LocalMirror, mirrorAgent } from '../../src/resources/types/mirror/agent.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { StorageClock } from '../../src/daemon/adapters/storage-clock.ts';
+import { StorageClock } from '../../src/daemon/owner/io/storage-clock.ts';
 import { OK, type Outcome } from '../../src/resources/agent.ts';
 import {
   cannotRun,

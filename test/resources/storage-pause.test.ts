@@ -1,7 +1,7 @@
 /** The disk agent and a volume's disk on a virtual clock, while paths pause, are busy, or fail. */
 
 import { describe, expect, it } from 'vitest';
-import { callAgent } from '../../src/daemon/adapters/call-agent.ts';
+import { callAgent } from '../../src/daemon/owner/io/call-agent.ts';
 import { MultipathDisk } from '../../src/fencing/devices/multipath/multipath-disk.ts';
 import type { PathCommands } from '../../src/fencing/devices/real-disk.ts';
 import { isAnswered, type PrStatus } from '../../src/fencing/fence-device.ts';

@@ -17,8 +17,8 @@ export const EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>
     'main.ts': 4,
     'lease/guardian/main.ts': 3,
     'linux/logger/logger.ts': 1,
-    'daemon/log/watermark-file.ts': 1,
-    'daemon/log/recovery.ts': 1,
+    'daemon/raft/io/watermark-file.ts': 1,
+    'daemon/raft/io/recovery.ts': 1,
     'linux/host/accounts.ts': 1,
     'linux/host/exit.ts': 1,
     'linux/host/out-of-memory.ts': 1,
@@ -72,12 +72,12 @@ export const EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>
 
 /** Their calls come one at a time, and use the threads that belong to no share. Or they come before the node serves. */
 const OUTSIDE_THE_SHARES = [
-  'daemon/log/',
+  'daemon/raft/io/',
   'config/',
   'daemon/trace/',
   'mesh/identity.ts',
   'operator/server/socket.ts',
-  'daemon/adapters/production-agents.ts',
+  'daemon/owner/io/production-agents.ts',
   'linux/files.ts',
   'linux/host/trusted-path.ts',
   'linux/network/name-lookup.ts',

@@ -2,7 +2,21 @@
 
 export const GUARDIAN = 'src/lease/guardian/';
 /** Adapters inside a pure folder. */
-export const IMPURE: readonly string[] = [GUARDIAN, 'src/volume/gfs2/', 'src/mirror/kernel/'];
+const IMPURE: readonly string[] = [GUARDIAN, 'src/volume/gfs2/', 'src/mirror/kernel/'];
+
+/** Each has a folder in `src/daemon` with the driver's parts, and an `io/` with its timers, sockets and files. */
+export const DAEMON_SUBJECTS: readonly string[] = [
+  'raft',
+  'members',
+  'witness',
+  'detector',
+  'lease',
+  'planner',
+  'owner',
+  'clients',
+  'volume',
+  'mirror',
+];
 
 const PURE: readonly string[] = [
   'src/lib/',
@@ -16,11 +30,11 @@ const PURE: readonly string[] = [
   'src/operator/what-if/',
   'src/fencing/protocol/',
   'src/resources/run/',
-  ...['driver.ts', 'clients/', 'consensus/', 'peers/', 'leader/', 'owner/', 'volumes/'].map(
-    (part) => `src/daemon/${part}`,
-  ),
+  'src/daemon/driver.ts',
+  ...DAEMON_SUBJECTS.map((subject) => `src/daemon/${subject}/`),
 ];
 
 export const isIn = (folders: readonly string[], path: string) =>
   folders.some((folder) => path.startsWith(folder));
-export const isPure = (path: string) => isIn(PURE, path) && !isIn(IMPURE, path);
+export const isAdapter = (path: string) => isIn(IMPURE, path) || path.includes('/io/');
+export const isPure = (path: string) => isIn(PURE, path) && !isAdapter(path);

@@ -56,11 +56,11 @@ import { type Effect, type FreezeScope, type GroupContext, log, report } from '.
 import type { NodeEvent, OfKind, Ownership, OwnershipEvent } from '../events.ts';
 import { GroupChanges } from './group-changes.ts';
 import type { Handover } from './handover.ts';
+import { comesBackInTime, handoverOf, stayOf } from './handover-rule.ts';
 import { type Grace, type LapseRule, LONGEST_LAPSE_MS, lapseRuleOf } from './lapse-rule.ts';
 import { PlannedStop, type StopRequest } from './planned-stop.ts';
 import { type ResourceReport, ResourceReporter } from './resource-report.ts';
 import { ServiceRecord } from './service-record.ts';
-import { comesBackInTime, handoverOf, stayOf } from './stay.ts';
 import type { Departure } from './stop-turns.ts';
 
 type Node = Context<

@@ -1,5 +1,5 @@
 /**
- * What a group does before a planned stop, while it still serves: it flushes its data (`adapters/flusher.ts`), and then
+ * What a group does before a planned stop, while it still serves: it flushes its data (`owner/io/flusher.ts`), and then
  * waits for its turn (`stop-turns.ts`). Both have a deadline, and the stop depends on neither.
  *
  * A group may flush before it is asked to stop, because groups that start after it must stop first.

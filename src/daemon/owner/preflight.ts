@@ -3,7 +3,7 @@
  * that finds a missing disk only during a failover causes a second outage.
  *
  * Each group has its own check, so a disk that hangs delays no other group. Groups that run here are not
- * checked. `adapters/preflight-probe.ts` asks the agents.
+ * checked. `owner/io/preflight-probe.ts` asks the agents.
  */
 
 import { groupNamedBy } from '../../cluster/command.ts';
@@ -16,7 +16,7 @@ import { valuesAt } from '../../lib/map.ts';
 import { type Check, Part, type PreflightResult } from '../context.ts';
 import { type Effect, report } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
-import { isNewcomer } from '../peers/admission.ts';
+import { isNewcomer } from '../members/admission.ts';
 
 export type PreflightEvent =
   | OfKind<NodeEvent, 'deadline' | 'preflight-checked' | 'guardian-state'>
@@ -78,7 +78,7 @@ export class Preflight extends Part<'config' | 'replica' | 'raft' | 'witness' | 
       case 'applied':
         return [...this.resolveDoubts(now), ...this.applied(event, now)];
       case 'dark':
-        // A leader needs a new verdict before it goes on with the witness (`deference.ts`).
+        // A leader needs a new verdict before it goes on with the witness (`witness-precedence.ts`).
         if (this.node.witness.isVoter && this.node.raft.role === 'leader') this.nextBatchMs = now;
         return [];
     }

@@ -69,7 +69,7 @@ export async function prepare(
   if (socketPath !== null) await trySocket(socketPath);
   await refuseExposed({ dataDirectory, path, socketPath });
   // `addressesOf` has tried TCP. The guardians use UDP.
-  const { listenForEvidence } = await import('../../daemon/adapters/evidence-listener.ts');
+  const { listenForEvidence } = await import('../../daemon/lease/io/evidence-listener.ts');
   for (const address of Object.values(addresses))
     await (await listenForEvidence(address, () => undefined)).stop();
   return identity;

@@ -6,7 +6,7 @@
  */
 
 import { Command, Option } from 'commander';
-import { WITNESS_OPTIONS } from '../../daemon/witness/network/argv.ts';
+import { WITNESS_OPTIONS } from '../../daemon/witness/io/network/argv.ts';
 import { type CommandContext, contextOf } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { addGuesses } from './guesses.ts';

@@ -8,7 +8,7 @@ import { hasPowerFence } from '../../cluster/power-duty.ts';
 import { membersInOrder } from '../../cluster/queries.ts';
 import { overridesOf } from '../../config/environment.ts';
 import { loadConfig } from '../../config/load.ts';
-import { recover as recoverStore, type Survey, survey } from '../../daemon/log/recovery.ts';
+import { recover as recoverStore, type Survey, survey } from '../../daemon/raft/io/recovery.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { votersOf } from '../../raft/configuration.ts';
 import { votersText } from '../../raft/witness/voter.ts';

@@ -144,7 +144,7 @@ async function collect({ client }: CommandContext, folder: string, options: Repo
 
 /** Opens a copy, because LevelDB changes the files that it opens, and would lock a starting daemon out. */
 async function readLog({ dataDirectory, clusterId, node }: NodeConfig, directory: string) {
-  const { survey } = await import('../../daemon/log/recovery.ts');
+  const { survey } = await import('../../daemon/raft/io/recovery.ts');
   await cp(join(dataDirectory, 'log'), directory, { recursive: true, dereference: true });
   return await survey({ directory, clusterId, node });
 }

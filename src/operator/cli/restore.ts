@@ -7,7 +7,7 @@ import { lookup, membersInOrder } from '../../cluster/queries.ts';
 import { restoredState } from '../../cluster/restored.ts';
 import { parseWitnessAddress } from '../../cluster/witness-address.ts';
 import { checkedConfig, restoredFileText, writeConfig } from '../../config/new-file.ts';
-import { createLog } from '../../daemon/log/recovery.ts';
+import { createLog } from '../../daemon/raft/io/recovery.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { parseAddress } from '../../mesh/address.ts';
 import { probeTcp } from '../../mesh/libp2p/tcp-probe.ts';

@@ -1,9 +1,9 @@
 /** The commands about a witness: run one, test a disk for one, and give a cluster one. */
 import { parseWitnessAddress } from '../../cluster/witness-address.ts';
-import { verifyWitnessDisk, type WitnessDisk } from '../../daemon/witness/disk/verify.ts';
-import { witnessArgv } from '../../daemon/witness/network/argv.ts';
-import { admit, askForKey } from '../../daemon/witness/network/network-witness.ts';
-import { keyInSecret, SECRET } from '../../daemon/witness/network/wire.ts';
+import { verifyWitnessDisk, type WitnessDisk } from '../../daemon/witness/io/disk/verify.ts';
+import { witnessArgv } from '../../daemon/witness/io/network/argv.ts';
+import { admit, askForKey } from '../../daemon/witness/io/network/network-witness.ts';
+import { keyInSecret, SECRET } from '../../daemon/witness/io/network/wire.ts';
 import { durationText } from '../../lib/duration.ts';
 import { HoldfastError, hasCode } from '../../lib/error.ts';
 import { type CommandContext, printResult, stateOf, usage } from './command.ts';
@@ -105,7 +105,7 @@ export async function admitCluster(
   const privateKey = keyInSecret((await receiveSecret(context, "witness's secret", SECRET)) ?? '');
   if (privateKey === null)
     throw new HoldfastError('WITNESS_NOT_ADMITTED', { detail: 'no secret came on stdin' });
-  const { keysOf } = await import('../../daemon/witness/open.ts');
+  const { keysOf } = await import('../../daemon/witness/io/open.ts');
   const request = { ...address, cluster: clusterId, privateKey, keys: keysOf(peerIds) };
   await admit(request, AbortSignal.timeout(NETWORK_LIMIT_MS));
 }

@@ -17,7 +17,7 @@ import {
 } from '../../cluster/queries.ts';
 import type { ClusterState, Invitation, Tombstone } from '../../cluster/state.ts';
 import type { NodeConfig } from '../../config/types.ts';
-import { aliveIn } from '../../daemon/leader/membership-reconciler.ts';
+import { aliveIn } from '../../daemon/members/membership-reconciler.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
 import { isEqual } from '../../lib/equal.ts';
 import type { Millis } from '../../lib/ids.ts';

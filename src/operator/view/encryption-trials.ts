@@ -1,7 +1,7 @@
 /** Tries each way that the encrypted data of this node may take, for `holdfast doctor`. */
 import { encryptedPeers } from '../../cluster/encryption.ts';
-import { daemonsOn } from '../../daemon/adapters/encryption.ts';
-import { problemOf } from '../../daemon/mirrors/mirror-world.ts';
+import { problemOf } from '../../daemon/mirror/io/mirror-world.ts';
+import { daemonsOn } from '../../daemon/questions/encryption.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
 import type { EncryptionTrial } from '../api/operator.ts';
 

@@ -1,6 +1,6 @@
 /**
  * Asks the nodes whether a group would start again, before an operator's command stops it or a part of it.
- * `daemon/adapters/next-start.ts` answers. A node that does not answer refuses nothing.
+ * `daemon/questions/next-start.ts` answers. A node that does not answer refuses nothing.
  *
  * `planner/unsafe-restart.ts` answers the same question from the log. This adds what the log cannot know yet.
  */

@@ -28,7 +28,7 @@ import { volumeOf } from '../../cluster/volume-queries.ts';
 import { type Change, changesFor, tryChanges } from '../../cluster/wanted.ts';
 import { isWitnessAddress } from '../../cluster/witness-address.ts';
 import type { News } from '../../daemon/effects.ts';
-import { aliveIn } from '../../daemon/leader/membership-reconciler.ts';
+import { aliveIn } from '../../daemon/members/membership-reconciler.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
 import type { View } from '../../detector/view.ts';
 import { HoldfastError, hasCode, isProblemCode } from '../../lib/error.ts';

@@ -19,7 +19,7 @@ import type { ClusterState, GroupState } from '../../cluster/state.ts';
 import { containersOf } from '../../cluster/stranded-data.ts';
 import { runDefinition } from '../../cluster/up-to.ts';
 import type { Change } from '../../cluster/wanted.ts';
-import { callAgent } from '../../daemon/adapters/call-agent.ts';
+import { callAgent } from '../../daemon/owner/io/call-agent.ts';
 import { contextOf } from '../../daemon/owner/owned-group.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
 import { isEqual } from '../../lib/equal.ts';

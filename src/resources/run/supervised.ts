@@ -3,7 +3,7 @@
  * starts again after a pause. It is never frozen: a lapse kills it.
  *
  * An optional resource may run on two nodes. So if its kill fails, nothing waits for it any more, and
- * `daemon/adapters/leftovers.ts` raises the alert. Here it starts again only after a kill has succeeded.
+ * `daemon/owner/io/leftovers.ts` raises the alert. Here it starts again only after a kill has succeeded.
  * A *hazard* is an address (P4), or an application that only a fence of the whole node keeps from the data (P2).
  * It gets three kills at once, and if they fail, the next owner waits for the lease.
  */

@@ -1,7 +1,7 @@
 /** What TCP clients see of a takeover, in a whole cluster on a virtual clock. No client here repeats its SYN. */
 import { describe, expect, it, vi } from 'vitest';
 import type { GroupDefinition, Parameter } from '../../../src/cluster/definition.ts';
-import { BEGIN_WITHIN_MS } from '../../../src/daemon/adapters/client-holds.ts';
+import { BEGIN_WITHIN_MS } from '../../../src/daemon/clients/io/client-holds.ts';
 import { MOST_CHANGES, MOST_RELAYED_SYNS } from '../../../src/mesh/control.ts';
 import type { Illness } from '../../tools/simulation/agents.ts';
 import { startChecked } from '../../tools/simulation/expect-promises.ts';

@@ -2,7 +2,7 @@
 import type { Command } from '../../../src/cluster/command.ts';
 import type { ClusterState } from '../../../src/cluster/state.ts';
 import type { Effect } from '../../../src/daemon/effects.ts';
-import { LeaseHolder, type LeaseHolderEvent } from '../../../src/daemon/owner/lease-holder.ts';
+import { LeaseHolder, type LeaseHolderEvent } from '../../../src/daemon/lease/lease-holder.ts';
 import { LocalGroups } from '../../../src/daemon/owner/local-groups.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { applyAll, assign, founded } from '../../cluster/a-cluster.ts';

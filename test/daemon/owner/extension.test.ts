@@ -1,7 +1,7 @@
 /** An owner under a restart or a disarm: what its guardian is told, what it submits, and what it stops. */
 import { describe, expect, it } from 'vitest';
 import { extensionOfNode } from '../../../src/cluster/queries.ts';
-import { restartWindowMs } from '../../../src/daemon/owner/restart.ts';
+import { restartWindowMs } from '../../../src/daemon/lease/restart.ts';
 import { LONGEST_STAY_MS } from '../../../src/lease/guardian/messages.ts';
 import { assign, founded } from '../../cluster/a-cluster.ts';
 import { TIMEOUTS, TURN_ENDED } from '../a-node.ts';

@@ -1,7 +1,7 @@
 /** The image of the network witness, built and run as docs/witness.md says. */
 import { execFileSync } from 'node:child_process';
 import { expect, onTestFinished, test } from 'vitest';
-import { SMALL_NODE } from '../../../src/daemon/witness/network/argv.ts';
+import { SMALL_NODE } from '../../../src/daemon/witness/io/network/argv.ts';
 import { until } from '../../tools/lab/kernel/index.ts';
 import { root } from './engine/images.ts';
 

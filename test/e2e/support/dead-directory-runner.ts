@@ -5,7 +5,7 @@
 import { deepEqual, equal, rejects } from 'node:assert/strict';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { LevelLogStore } from '../../../src/daemon/log/level-log-store.ts';
+import { LevelLogStore } from '../../../src/daemon/raft/io/level-log-store.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { withDeadline } from '../../../src/linux/deadline.ts';
 import { stat } from '../../../src/linux/files.ts';

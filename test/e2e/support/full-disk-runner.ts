@@ -5,7 +5,7 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { SmallDisk } from '../../daemon/log/full-disk.ts';
+import { SmallDisk } from '../../daemon/raft/io/full-disk.ts';
 import { ask } from '../../operator/server/unix-client.ts';
 import { must } from '../../resources/support/shell.ts';
 import { reporting } from '../../tools/contract/report-line.ts';

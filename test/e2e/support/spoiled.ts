@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseDocument } from 'yaml';
-import { LevelLogStore } from '../../../src/daemon/log/level-log-store.ts';
+import { LevelLogStore } from '../../../src/daemon/raft/io/level-log-store.ts';
 import type { EmbeddedCluster } from '../../tools/demo/embedded-cluster.ts';
 
 const TERM = 3;

@@ -7,7 +7,7 @@ const moduleAt = (path: string) => JSON.stringify(new URL(`../../../src/${path}`
 test('the last resort ends a daemon whose log is a full pipe', { timeout: 120_000 }, async () => {
   const script = `
     const { createLogger } = await import(${moduleAt('linux/logger/logger.ts')});
-    const { selfFence } = await import(${moduleAt('daemon/adapters/self-fence.ts')});
+    const { selfFence } = await import(${moduleAt('daemon/lease/io/self-fence.ts')});
     const logger = await createLogger({ level: 'info', file: null, identity: {} });
     for (let line = 0; line < 900; line += 1) logger.info('x'.repeat(1_000));
     await selfFence('a test', logger);`;

@@ -1,7 +1,7 @@
 /** SIGUSR1 must open no debugger in any process of Holdfast. `e2e/supervisor.programs.test.ts` has the daemon. */
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { witnessArgv } from '../../../src/daemon/witness/network/argv.ts';
+import { witnessArgv } from '../../../src/daemon/witness/io/network/argv.ts';
 import { guardianArgv } from '../../../src/lease/guardian/argv.ts';
 import { NO_DEBUGGER } from '../../../src/linux/host/signals.ts';
 import { HOLDFAST } from '../../tools/demo/embedded-cluster.ts';

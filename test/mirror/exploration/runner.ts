@@ -1,4 +1,4 @@
-/** Stands in for `daemon/mirrors/`: it shows the core its situation, notes the tasks, and passes the question on. */
+/** Stands in for `daemon/mirror/io/`: it shows the core its situation, notes the tasks, and passes the question on. */
 import type { Command } from '../../../src/cluster/command.ts';
 import {
   FIRST_LEG_STATE,

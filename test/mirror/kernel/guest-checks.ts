@@ -11,7 +11,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { constants, open } from 'node:fs/promises';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { MirrorName } from '../../../src/cluster/mirror.ts';
-import { listenForEvidence } from '../../../src/daemon/adapters/evidence-listener.ts';
+import { listenForEvidence } from '../../../src/daemon/lease/io/evidence-listener.ts';
 import { publish } from '../../../src/lease/guardian/publish.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';

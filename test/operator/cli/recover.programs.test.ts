@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { firstState } from '../../../src/cluster/state.ts';
 import { loadConfig } from '../../../src/config/load.ts';
-import { createLog } from '../../../src/daemon/log/recovery.ts';
+import { createLog } from '../../../src/daemon/raft/io/recovery.ts';
 import { contextOf } from '../../../src/operator/cli/command.ts';
 import { recover } from '../../../src/operator/cli/recover.ts';
 import { founded, resource } from '../../cluster/a-cluster.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { emptyState, firstState } from '../../../src/cluster/state.ts';
-import { createLog } from '../../../src/daemon/log/recovery.ts';
+import { createLog } from '../../../src/daemon/raft/io/recovery.ts';
 import { contextOf } from '../../../src/operator/cli/command.ts';
 import { report } from '../../../src/operator/cli/report.ts';
 import { definition, resource } from '../../cluster/a-cluster.ts';

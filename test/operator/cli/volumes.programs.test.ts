@@ -12,7 +12,7 @@ import { notificationOf } from '../../../src/operator/notify/notification.ts';
 import { createOperatorServer, type OperatorServer } from '../../../src/operator/server/server.ts';
 import { OperatorView } from '../../../src/operator/view/operator-view.ts';
 import { groupNamed } from '../../daemon/a-group.ts';
-import { VolumeCluster } from '../../daemon/volumes/volume-cluster.ts';
+import { VolumeCluster } from '../../daemon/volume/volume-cluster.ts';
 import { INTERCONNECTS } from '../../tools/simulation/cluster.ts';
 import { aVolume, usingVolume } from '../../volume/a-volume.ts';
 

@@ -11,7 +11,7 @@ import { connect, Socket } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { listenForEvidence } from '../../../src/daemon/adapters/evidence-listener.ts';
+import { listenForEvidence } from '../../../src/daemon/lease/io/evidence-listener.ts';
 import { parseAddress } from '../../../src/mesh/address.ts';
 import { MetricsServer } from '../../../src/operator/metrics/metrics-server.ts';
 import { createOperatorServer, MAX_CONNECTIONS } from '../../../src/operator/server/server.ts';

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';
 import { OwnReboot } from '../../../src/operator/view/own-reboot.ts';
 import { groupNamed, volumeNamed } from '../../daemon/a-group.ts';
-import { VolumeCluster } from '../../daemon/volumes/volume-cluster.ts';
+import { VolumeCluster } from '../../daemon/volume/volume-cluster.ts';
 import { usingVolume } from '../../volume/a-volume.ts';
 
 const NODES = ['node1', 'node2', 'node3'];

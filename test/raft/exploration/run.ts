@@ -15,7 +15,7 @@ import type {
   Ready,
   Restored,
 } from '../../../src/raft/types.ts';
-import { appended, compacted } from '../../daemon/log/memory-log-store.ts';
+import { appended, compacted } from '../../daemon/raft/io/memory-log-store.ts';
 import { checkStep } from '../invariants.ts';
 import { EMPTY } from './chain.ts';
 import { forkOf, imageOf } from './fork.ts';

@@ -16,7 +16,7 @@ import type {
   Restored,
   SnapshotMeta,
 } from '../../../src/raft/types.ts';
-import { appended, compacted, EMPTY_DISK } from '../../daemon/log/memory-log-store.ts';
+import { appended, compacted, EMPTY_DISK } from '../../daemon/raft/io/memory-log-store.ts';
 import type { Timeline } from './timeline.ts';
 
 export type Write = {

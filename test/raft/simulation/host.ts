@@ -7,7 +7,7 @@ import type {
   Ready,
   SnapshotMeta,
 } from '../../../src/raft/types.ts';
-import { appended } from '../../daemon/log/memory-log-store.ts';
+import { appended } from '../../daemon/raft/io/memory-log-store.ts';
 import { BaseHost, type BaseOptions, type Write } from './base-host.ts';
 
 /** Mechanisms that a negative control switches off. */

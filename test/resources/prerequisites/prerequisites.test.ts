@@ -2,10 +2,10 @@
 
 import { expect, it } from 'vitest';
 import { emptyState, firstState } from '../../../src/cluster/state.ts';
-import type { Executor } from '../../../src/daemon/adapters/executor.ts';
-import { Leftovers } from '../../../src/daemon/adapters/leftovers.ts';
-import { PreflightProbe } from '../../../src/daemon/adapters/preflight-probe.ts';
 import type { NodeEvent } from '../../../src/daemon/events.ts';
+import type { Executor } from '../../../src/daemon/owner/io/executor.ts';
+import { Leftovers } from '../../../src/daemon/owner/io/leftovers.ts';
+import { PreflightProbe } from '../../../src/daemon/owner/io/preflight-probe.ts';
 import type { Ports } from '../../../src/daemon/world.ts';
 import { OK } from '../../../src/resources/agent.ts';
 import type { HostFacts } from '../../../src/resources/prerequisites/host-facts.ts';

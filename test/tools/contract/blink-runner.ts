@@ -5,10 +5,10 @@
 import { deepEqual, doesNotMatch, equal, match } from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
-import { Executor } from '../../../src/daemon/adapters/executor.ts';
-import { Watcher } from '../../../src/daemon/adapters/watcher.ts';
 import type { NodeContext } from '../../../src/daemon/context.ts';
 import type { NodeEvent } from '../../../src/daemon/events.ts';
+import { Executor } from '../../../src/daemon/owner/io/executor.ts';
+import { Watcher } from '../../../src/daemon/owner/io/watcher.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { deleteAddress } from '../../../src/linux/network/network.ts';

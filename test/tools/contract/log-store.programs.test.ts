@@ -1,8 +1,8 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { LevelLogStore } from '../../../src/daemon/log/level-log-store.ts';
-import { MemoryDisk, MemoryLogStore } from '../../daemon/log/memory-log-store.ts';
+import { LevelLogStore } from '../../../src/daemon/raft/io/level-log-store.ts';
+import { MemoryDisk, MemoryLogStore } from '../../daemon/raft/io/memory-log-store.ts';
 import { logStoreContract } from './log-store.ts';
 
 logStoreContract('level', async () => {

@@ -5,7 +5,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { LogStore } from '../../../src/raft/log-store.ts';
 import type { Configuration, Entry, HardState } from '../../../src/raft/types.ts';
-import { batch, command } from '../../daemon/log/entries.ts';
+import { batch, command } from '../../daemon/raft/io/entries.ts';
 
 export type LogStoreMedium = {
   /** A store on what the medium holds; the one before was closed or is cut off. */

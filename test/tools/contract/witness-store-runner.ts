@@ -1,5 +1,5 @@
 /** Runs in a guest, on a real disk: `DISK contract`, `DISK count TIMES`, or `DISK clear`, which prints the count. */
-import { DiskWitness } from '../../../src/daemon/witness/disk/disk-witness.ts';
+import { DiskWitness } from '../../../src/daemon/witness/io/disk/disk-witness.ts';
 import { checkWitnessStore, countUp } from './witness-store.ts';
 
 const [disk = '', verb, times] = process.argv.slice(2);

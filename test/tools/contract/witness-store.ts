@@ -1,6 +1,6 @@
 /** What every `WitnessStore` must do. Plain assertions, so that a guest can run them on a real target. */
 import assert from 'node:assert/strict';
-import { parseRecord, recordText } from '../../../src/daemon/witness/record-text.ts';
+import { parseRecord, recordText } from '../../../src/daemon/witness/io/record-text.ts';
 import type { WitnessStore } from '../../../src/daemon/witness/store.ts';
 import { firstRecord } from '../../../src/raft/witness/record.ts';
 

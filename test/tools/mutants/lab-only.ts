@@ -54,10 +54,10 @@ export const LAB_ONLY: readonly Mutant[] = [
     caughtBy: { file: 'test/tools/lab/cases/cases.long.test.ts', test: 'control-early-clients' },
   },
   ...[
-    { file: 'src/daemon/peers/pulse-owner.ts', find: "[{ kind: 'alone' }]", replace: '[]' },
+    { file: 'src/daemon/detector/pulse-owner.ts', find: "[{ kind: 'alone' }]", replace: '[]' },
     // These two defences would hide the harm: the next owner hears the old one, and the old one meets the fence.
     {
-      file: 'src/daemon/adapters/address-probe.ts',
+      file: 'src/daemon/owner/io/address-probe.ts',
       find: '.includes(true)',
       replace: '.length < 0',
     },

@@ -52,7 +52,7 @@ export const NEEDLESS_HARM: readonly Mutant[] = [
   },
   {
     name: 'probes-count-in-a-stall',
-    file: 'src/daemon/adapters/watcher.ts',
+    file: 'src/daemon/owner/io/watcher.ts',
     find: 'return hasStalled() || ',
     replace: 'return ',
     breaks: 'An application that waits for its storage is not broken.',

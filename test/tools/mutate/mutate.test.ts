@@ -6,9 +6,9 @@ import { unitTestsOf } from './unit-tests.ts';
 
 describe('the unit tests of a file', () => {
   it('are the tests of its folder that import it, directly or not', () => {
-    const tests = unitTestsOf('src/daemon/consensus/witness-link.ts');
-    expect(tests).toContain('test/daemon/consensus/witness-link.test.ts');
-    expect(tests).not.toContain('test/daemon/consensus/replica.test.ts');
+    const tests = unitTestsOf('src/daemon/witness/witness-link.ts');
+    expect(tests).toContain('test/daemon/witness/witness-link.test.ts');
+    expect(tests).not.toContain('test/daemon/raft/replica.test.ts');
   });
 
   it('include no simulation and no exploration', () => {

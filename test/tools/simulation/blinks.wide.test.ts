@@ -1,6 +1,6 @@
 /**
  * All interconnects are silent for a moment, as when a switch stack stumbles. Every node then finds every other one
- * dark, and no group may move for that. Reference: src/daemon/peers/README.md, "The short wait".
+ * dark, and no group may move for that. Reference: src/daemon/detector/README.md, "The short wait".
  */
 import { expect, it } from 'vitest';
 import { seededRandom } from '../../../src/lib/random.ts';

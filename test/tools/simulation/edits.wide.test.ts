@@ -5,7 +5,7 @@ import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { FEATURE_LEVEL } from '../../../src/cluster/level.ts';
 import { groupOf } from '../../../src/cluster/queries.ts';
 import { changesFor } from '../../../src/cluster/wanted.ts';
-import { checkNextStart } from '../../../src/daemon/adapters/next-start.ts';
+import { checkNextStart } from '../../../src/daemon/questions/next-start.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { groupNamed } from '../../daemon/a-group.ts';

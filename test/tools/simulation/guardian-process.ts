@@ -4,7 +4,7 @@
  * the daemon ends, stalls with its machine, and may hang or be killed itself.
  */
 
-import { VolumeDeadlines } from '../../../src/daemon/adapters/volume-deadlines.ts';
+import { VolumeDeadlines } from '../../../src/daemon/volume/io/volume-deadlines.ts';
 import type { GuardianCondition, Guardian as GuardianPort } from '../../../src/daemon/world.ts';
 import { Guardian } from '../../../src/lease/guardian/guardian.ts';
 import { linger } from '../../../src/lease/guardian/linger.ts';

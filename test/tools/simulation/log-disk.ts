@@ -4,7 +4,7 @@
  * as absent). A sync may be slow or never come back; a write may fail, and then everything after it
  * fails until the log is opened again, as in production. While the disk is full, writes wait for room.
  *
- * It stands for `daemon/log/`; whether that keeps this contract is tested there, on real files.
+ * It stands for `daemon/raft/io/`; whether that keeps this contract is tested there, on real files.
  */
 
 import type { RollbackPorts } from '../../../src/daemon/world.ts';
@@ -13,7 +13,7 @@ import type { Clock } from '../../../src/lib/clock.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
 import type { LogStore } from '../../../src/raft/log-store.ts';
 import type { Restored } from '../../../src/raft/types.ts';
-import { appended, compacted, EMPTY_DISK } from '../../daemon/log/memory-log-store.ts';
+import { appended, compacted, EMPTY_DISK } from '../../daemon/raft/io/memory-log-store.ts';
 import type { Effects } from './effects.ts';
 
 /** What the daemon says of an error that the disk gave it, and a bug would not. */
@@ -48,7 +48,7 @@ export class LogDisk {
     return this.#content;
   }
 
-  /** The peers' watermarks, and the verdict on this log (`daemon/log/watermark-file.ts`). */
+  /** The peers' watermarks, and the verdict on this log (`daemon/raft/io/watermark-file.ts`). */
   watermarks: readonly LogWatermark[] = [];
   isCondemned = false;
   /** The disk as the last daemon found it. */

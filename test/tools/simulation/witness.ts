@@ -1,6 +1,6 @@
 /** The store of a simulated witness. Commands reach it over the storage network, with all its faults. */
 
-import { parseRecord } from '../../../src/daemon/witness/record-text.ts';
+import { parseRecord } from '../../../src/daemon/witness/io/record-text.ts';
 import type { WitnessStore } from '../../../src/daemon/witness/store.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
 import type { FreezableClock } from './freezable-clock.ts';

@@ -1,6 +1,6 @@
 /**
- * Agent `mirror`: a group's use of a mirror. The daemon runs the mirror beside the group (`daemon/mirrors/`), because a
- * copy must go on while the group is down. So a start only waits for the mirror, and a stop for its users and a mark.
+ * Agent `mirror`: a group's use of a mirror. The daemon runs the mirror beside the group (`daemon/mirror/io/`), because
+ * a copy must go on while the group is down. So a start only waits for the mirror, and a stop for its users and a mark.
  *
  * A start also proves that nothing of an earlier epoch still has the device open. Reference: src/mirror/README.md.
  */

@@ -15,7 +15,7 @@ import { TIMEOUTS } from './machine.ts';
 import type { World } from './world.ts';
 
 const LAST_INDEX = 10_000;
-/** As in `src/daemon/leader/membership-reconciler.ts`. */
+/** As in `src/daemon/members/membership-reconciler.ts`. */
 const CLOSE_ENTRIES = 64;
 
 export class Electing {

@@ -1,6 +1,6 @@
 /**
  * The world of one scenario: the network, what is committed, and the leader with everything that it
- * keeps between two plans, as the product's driver keeps it (`src/daemon/leader/leader.ts`): the ledger of
+ * keeps between two plans, as the product's driver keeps it (`src/daemon/planner/leader.ts`): the ledger of
  * leases, the ages of groups, what is in flight, how well learners follow.
  *
  * There is no Raft in it: who leads, and what is committed, is what the scenario says.

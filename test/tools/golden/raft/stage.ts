@@ -9,7 +9,7 @@
 import type { NodeId } from '../../../../src/lib/ids.ts';
 import { membersOf } from '../../../../src/raft/configuration.ts';
 import type { Configuration, Entry, Restored } from '../../../../src/raft/types.ts';
-import { EMPTY_DISK } from '../../../daemon/log/memory-log-store.ts';
+import { EMPTY_DISK } from '../../../daemon/raft/io/memory-log-store.ts';
 import { ScenarioFailure, type Stage } from '../story.ts';
 import { conditionOf } from './conditions.ts';
 import type { Sabotage } from './machine.ts';

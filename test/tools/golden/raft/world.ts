@@ -16,7 +16,7 @@ import type {
   Ready,
   Restored,
 } from '../../../../src/raft/types.ts';
-import { EMPTY_DISK } from '../../../daemon/log/memory-log-store.ts';
+import { EMPTY_DISK } from '../../../daemon/raft/io/memory-log-store.ts';
 import { Timeline } from '../../../raft/simulation/timeline.ts';
 import { ScenarioFailure } from '../story.ts';
 import { SCENARIO_TIMEOUTS } from '../timeouts.ts';

@@ -9,7 +9,7 @@ import { basename, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { packageVersion } from '../../../../config/package/bundle.ts';
 import { buildDeb, type buildWitnessDeb } from '../../../../config/package/deb.ts';
-import { SECRET } from '../../../../src/daemon/witness/network/wire.ts';
+import { SECRET } from '../../../../src/daemon/witness/io/network/wire.ts';
 import type { ClusterStatus } from '../../../../src/operator/api/operator.ts';
 import { provide } from '../../sandbox/packages.ts';
 import { askSocket } from '../daemon-command.ts';

@@ -2,8 +2,8 @@
  * Sends marked pings without the key: `node forge-marks.ts ADDRESS FROM TO`. FROM and TO are incarnations.
  * The receiver's tick is unknown, so the marks count up.
  */
-import { IcmpPings } from '../../../../src/daemon/adapters/icmp-pings.ts';
-import { TAG_BYTES } from '../../../../src/daemon/adapters/ping-keys.ts';
+import { IcmpPings } from '../../../../src/daemon/detector/io/icmp-pings.ts';
+import { TAG_BYTES } from '../../../../src/daemon/detector/io/ping-keys.ts';
 
 const MARKS = 300;
 

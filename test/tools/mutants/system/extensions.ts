@@ -1,8 +1,8 @@
 /** The long lease of a restart or a disarm, and the adoption of running groups. */
 import type { SystemMutant } from './system-mutant.ts';
 
-const holder = 'src/daemon/owner/lease-holder.ts';
-const expiry = 'src/daemon/peers/extension-expiry.ts';
+const holder = 'src/daemon/lease/lease-holder.ts';
+const expiry = 'src/daemon/lease/extension-expiry.ts';
 const silenced = { scenario: 'silenced extensions', within: 3 } as const;
 const unnoticed = { scenario: 'unnoticed work', within: 2 } as const;
 
@@ -67,7 +67,7 @@ export const EXTENSIONS: readonly SystemMutant[] = [
   },
   {
     name: 'inherited-lease-begins-anew',
-    file: 'src/daemon/adapters/guardian-link.ts',
+    file: 'src/daemon/lease/io/guardian-link.ts',
     find: 'handover, serveUntilMs, downByMs,',
     replace: 'handover, serveUntilMs: serveUntilMs + 800, downByMs: downByMs + 800,',
     breaks: 'Restart and disarm: an inherited group keeps its deadlines',

@@ -1,9 +1,9 @@
-/** What starts and stops when: src/resources/run/, src/daemon/adapters/executor.ts, the planner. */
+/** What starts and stops when: src/resources/run/, src/daemon/owner/io/executor.ts, the planner. */
 import type { SystemMutant } from './system-mutant.ts';
 
 const run = 'src/resources/run/group-run.ts';
 const rules = 'src/resources/run/next-action.ts';
-const executor = 'src/daemon/adapters/executor.ts';
+const executor = 'src/daemon/owner/io/executor.ts';
 const placement = 'src/planner/placement.ts';
 
 export const GROUPS: readonly SystemMutant[] = [
@@ -131,7 +131,7 @@ export const GROUPS: readonly SystemMutant[] = [
   },
   {
     name: 'acknowledged-before-it-is-durable',
-    file: 'src/daemon/consensus/raft-loop.ts',
+    file: 'src/daemon/raft/raft-loop.ts',
     find: 'this.sendWhenDurable(ready.sendAfterPersist);',
     replace: "this[ready.persist === null ? 'sendWhenDurable' : 'send'](ready.sendAfterPersist);",
     breaks: 'Consensus: term, vote and entries are durable before what depends on them is sent',
@@ -140,7 +140,7 @@ export const GROUPS: readonly SystemMutant[] = [
   },
   {
     name: 'acknowledged-on-a-full-disk',
-    file: 'src/daemon/consensus/raft-loop.ts',
+    file: 'src/daemon/raft/raft-loop.ts',
     find: 'if (newest === undefined) this.send(messages);',
     replace:
       "if (newest === undefined || this.logProblem === 'DATA_DISK_FULL') this.send(messages);",

@@ -2,7 +2,7 @@
 import type { SystemMutant } from './system-mutant.ts';
 
 const ledger = 'src/lease/lease-ledger.ts';
-const granter = 'src/daemon/leader/lease-granter.ts';
+const granter = 'src/daemon/lease/lease-granter.ts';
 const guardian = 'src/lease/guardian/guardian.ts';
 const owned = 'src/daemon/owner/owned-group.ts';
 
@@ -94,7 +94,7 @@ export const LEASES: readonly SystemMutant[] = [
   },
   {
     name: 'deposed-by-the-witness-and-serving',
-    file: 'src/daemon/consensus/witness-link.ts',
+    file: 'src/daemon/witness/witness-link.ts',
     find: 'reply.term > this.node.raft.term;',
     replace: 'reply.term > Infinity;',
     breaks: 'P4: a leader gives up its leases when the witness shows a newer term',
@@ -168,7 +168,7 @@ export const LEASES: readonly SystemMutant[] = [
   },
   {
     name: 'suspended-address-not-removed',
-    file: 'src/daemon/adapters/executor.ts',
+    file: 'src/daemon/owner/io/executor.ts',
     find: '    if (!makes(verb)) return await agent[verb](',
     replace: `    const stays = verb === 'suspend' && definition.type === 'floating-ip';
     if (!makes(verb)) return await agent[stays ? 'monitor' : verb](`,
@@ -179,7 +179,7 @@ export const LEASES: readonly SystemMutant[] = [
   },
   {
     name: 'suspended-application-not-frozen',
-    file: 'src/daemon/adapters/executor.ts',
+    file: 'src/daemon/owner/io/executor.ts',
     find: '    if (!makes(verb)) return await agent[verb](',
     replace: `    const frozen = verb === 'suspend' && definition.type === 'application';
     if (!makes(verb)) return await agent[frozen ? 'monitor' : verb](`,

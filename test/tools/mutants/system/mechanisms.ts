@@ -21,17 +21,17 @@ const NEVER_SUSPENDED: Edit = {
   replace: "if (before === 'over' || this.cover.kind === 'covered' ||",
 };
 const NEVER_SILENCED: Edit = {
-  file: 'src/daemon/owner/lease-holder.ts',
+  file: 'src/daemon/lease/lease-holder.ts',
   find: "{ kind: 'silence' }, ",
   replace: '',
 };
 const NEVER_PROBED: Edit = {
-  file: 'src/daemon/adapters/address-probe.ts',
+  file: 'src/daemon/owner/io/address-probe.ts',
   find: '.includes(true)',
   replace: '.length < 0',
 };
 const NEVER_LOST: Edit = {
-  file: 'src/daemon/owner/lease-holder.ts',
+  file: 'src/daemon/lease/lease-holder.ts',
   find: 'refusal.newestEpoch > epoch',
   replace: 'false',
 };
@@ -67,7 +67,7 @@ export const MECHANISMS: readonly SystemMutant[] = [
   },
   {
     name: 'owner-in-the-dark-answers-on',
-    file: 'src/daemon/peers/pulse-owner.ts',
+    file: 'src/daemon/detector/pulse-owner.ts',
     find: "[{ kind: 'alone' }]",
     replace: '[]',
     also: [NEVER_PROBED],

@@ -4,7 +4,7 @@ import type { SystemMutant } from './system-mutant.ts';
 export const MEMBERS: readonly SystemMutant[] = [
   {
     name: 'lost-writes-go-unnoticed',
-    file: 'src/daemon/peers/rollback-guard.ts',
+    file: 'src/daemon/members/rollback-guard.ts',
     find: 'own !== undefined && this.provesLoss(own)',
     replace: 'own !== undefined && this.provesLoss(own) && own.term < 0',
     breaks: 'Faulty members: a daemon that is shown a watermark beyond its log ends',
@@ -13,7 +13,7 @@ export const MEMBERS: readonly SystemMutant[] = [
   },
   {
     name: 'raft-before-the-first-watermarks',
-    file: 'src/daemon/peers/rollback-guard.ts',
+    file: 'src/daemon/members/rollback-guard.ts',
     find: "return this.state === 'checked' &&",
     replace: "return this.state !== 'condemned' &&",
     also: [

@@ -2,7 +2,7 @@
 import type { SystemMutant } from './system-mutant.ts';
 
 const ownership = 'src/cluster/apply-ownership.ts';
-const executor = 'src/daemon/adapters/executor.ts';
+const executor = 'src/daemon/owner/io/executor.ts';
 
 export const POWER: readonly SystemMutant[] = [
   {

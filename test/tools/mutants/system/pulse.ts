@@ -2,13 +2,13 @@
 import type { SystemMutant } from './system-mutant.ts';
 
 const pulse = 'src/detector/pulse.ts';
-const timer = 'src/daemon/adapters/pulse-timer.ts';
-const owner = 'src/daemon/peers/pulse-owner.ts';
+const timer = 'src/daemon/detector/io/pulse-timer.ts';
+const owner = 'src/daemon/detector/pulse-owner.ts';
 
 export const PULSE: readonly SystemMutant[] = [
   {
     name: 'dark-owner-costs-a-lease',
-    file: 'src/daemon/leader/lease-granter.ts',
+    file: 'src/daemon/lease/lease-granter.ts',
     find: 'this.ledger.voided(event.node, event.grantsUpToMs, now);',
     replace: '',
     breaks: 'The short wait: a dark owner is replaced long before its lease ends',
@@ -17,7 +17,7 @@ export const PULSE: readonly SystemMutant[] = [
   },
   {
     name: 'dark-leader-is-awaited',
-    file: 'src/daemon/consensus/early-election.ts',
+    file: 'src/daemon/raft/early-election.ts',
     find: 'event.proof || event.isDark',
     replace: 'event.proof',
     breaks: 'Consensus: the voters forget a dark leader',
@@ -89,12 +89,12 @@ export const PULSE: readonly SystemMutant[] = [
   },
   {
     name: 'leader-alone-finds-an-owner-dark',
-    file: 'src/daemon/leader/dark-poll.ts',
+    file: 'src/daemon/detector/dark-poll.ts',
     find: '.size !== pulse.tooMany',
     replace: '.size !== 1',
     also: [
       {
-        file: 'src/daemon/adapters/address-probe.ts',
+        file: 'src/daemon/owner/io/address-probe.ts',
         find: '.includes(true)',
         replace: '.length < 0',
       },

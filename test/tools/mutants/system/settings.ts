@@ -13,7 +13,7 @@ export const SETTINGS: readonly SystemMutant[] = [
   },
   {
     name: 'longest-lease-falls-at-once',
-    file: 'src/daemon/leader/timeouts-changer.ts',
+    file: 'src/daemon/planner/timeouts-changer.ts',
     find: 'this.used.sinceMs + ledger.longestLeaseMs',
     replace: 'this.used.sinceMs + ledger.longestLeaseMs / 1_000',
     breaks: 'Changing the timeouts: the longest lease falls only when the long leases are over',
@@ -22,7 +22,7 @@ export const SETTINGS: readonly SystemMutant[] = [
   },
   {
     name: 'ledger-counts-the-lease-in-force',
-    file: 'src/daemon/leader/lease-granter.ts',
+    file: 'src/daemon/lease/lease-granter.ts',
     find: 'this.ledger.limit({ leaseMs,',
     replace: 'this.ledger.limit({ leaseMs: Math.min(leaseMs, config.timeouts.leaseMs),',
     breaks: 'Changing the timeouts: a long lease counts after the lease got shorter',
@@ -40,7 +40,7 @@ export const SETTINGS: readonly SystemMutant[] = [
   },
   {
     name: 'unknown-leader-stays',
-    file: 'src/daemon/leader/leader-placement.ts',
+    file: 'src/daemon/witness/leader-placement.ts',
     find: 'to === this.look.to',
     replace: "to === ''",
     breaks: 'A member that missed the admission of the leader gets the log from another one',

@@ -77,12 +77,12 @@ export const VOLUMES: readonly SystemMutant[] = [
   },
   {
     name: 'daemon-pauses-no-volume',
-    file: 'src/daemon/adapters/volume-deadlines.ts',
+    file: 'src/daemon/volume/io/volume-deadlines.ts',
     find: 'delete(requestId));\n    this.#ownGuard.register(message);',
     replace: 'delete(requestId));',
     also: [
       {
-        file: 'src/daemon/volumes/membership.ts',
+        file: 'src/daemon/volume/membership.ts',
         find: 'if (this.hasLapsed) this.register(',
         replace: 'if (false) this.register(',
       },
@@ -93,7 +93,7 @@ export const VOLUMES: readonly SystemMutant[] = [
   },
   {
     name: 'inherited-deadline-is-forgotten',
-    file: 'src/daemon/adapters/volume-deadlines.ts',
+    file: 'src/daemon/volume/io/volume-deadlines.ts',
     find: '!this.#last.has(table)',
     replace: 'false',
     breaks: 'Volumes: a new daemon knows the deadline of the earlier one',
@@ -102,7 +102,7 @@ export const VOLUMES: readonly SystemMutant[] = [
   },
   {
     name: 'member-ignores-its-standstill',
-    file: 'src/daemon/volumes/membership.ts',
+    file: 'src/daemon/volume/membership.ts',
     find: 'if (this.hasLapsed) this.register(',
     replace: 'if (false) this.register(',
     breaks: 'Volumes: a member whose clock stood still pauses its mount',
@@ -111,7 +111,7 @@ export const VOLUMES: readonly SystemMutant[] = [
   },
   {
     name: 'heir-ignores-its-standstill',
-    file: 'src/daemon/adapters/volume-deadlines.ts',
+    file: 'src/daemon/volume/io/volume-deadlines.ts',
     find: 'last.requestId !== INHERITED',
     replace: 'last.requestId >= INHERITED',
     breaks:
@@ -175,7 +175,7 @@ export const VOLUMES: readonly SystemMutant[] = [
   },
   {
     name: 'missing-link-goes-unnoticed',
-    file: 'src/daemon/volumes/membership.ts',
+    file: 'src/daemon/volume/membership.ts',
     find: 'this.checkRoutes(now);',
     replace: '',
     breaks: 'Volumes: one of two members without a link gives up',

@@ -1,7 +1,7 @@
-/** Which of two servers goes on with the witness: src/daemon/consensus/deference.ts. */
+/** Which of two servers goes on with the witness: src/daemon/witness/witness-precedence.ts. */
 import type { SystemMutant } from './system-mutant.ts';
 
-const deference = 'src/daemon/consensus/deference.ts';
+const deference = 'src/daemon/witness/witness-precedence.ts';
 const hunted = { scenario: 'dead cards', within: 24 } as const;
 
 export const WITNESS: readonly SystemMutant[] = [

@@ -1,7 +1,7 @@
 /** Members that have lost writes, and members that send what no correct node sends. */
 
 import { Driver } from '../../../../src/daemon/driver.ts';
-import { isBeyond, placeAfter } from '../../../../src/daemon/peers/rollback-guard.ts';
+import { isBeyond, placeAfter } from '../../../../src/daemon/members/rollback-guard.ts';
 import { Runtime } from '../../../../src/daemon/runtime.ts';
 import type { RaftMessage, RaftStatus } from '../../../../src/raft/types.ts';
 import { checkOutdated } from '../checkers/outdated.ts';

@@ -1,11 +1,11 @@
 /** The driver's Raft loop of node1 in a cluster of three, with a log whose writes end when told to. */
 
-import { RaftLoop, type RaftLoopEvent } from '../../../../src/daemon/consensus/raft-loop.ts';
 import type { Effect } from '../../../../src/daemon/effects.ts';
+import { RaftLoop, type RaftLoopEvent } from '../../../../src/daemon/raft/raft-loop.ts';
 import { seededRandom } from '../../../../src/lib/random.ts';
 import type { RaftMessage } from '../../../../src/raft/types.ts';
 import { ofKind, TURN_ENDED } from '../../../daemon/a-node.ts';
-import { EMPTY_DISK } from '../../../daemon/log/memory-log-store.ts';
+import { EMPTY_DISK } from '../../../daemon/raft/io/memory-log-store.ts';
 import { configuration, type Incoming, OPTIONS } from '../../../raft/bench.ts';
 
 export class ALoop {

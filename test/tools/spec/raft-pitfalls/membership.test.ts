@@ -5,7 +5,7 @@ import { settled, towards } from '../../../../src/raft/change.ts';
 import { votersOf } from '../../../../src/raft/configuration.ts';
 import type { Configuration, Entry, RaftMessage } from '../../../../src/raft/types.ts';
 import { applyAll, founded, member, refusal } from '../../../cluster/a-cluster.ts';
-import { EMPTY_DISK } from '../../../daemon/log/memory-log-store.ts';
+import { EMPTY_DISK } from '../../../daemon/raft/io/memory-log-store.ts';
 import { Bench, configuration, entriesOf } from '../../../raft/bench.ts';
 import { disjointQuorum, pathTo } from '../../../raft/majorities.ts';
 import { commits, led } from './a-cluster.ts';

@@ -1,6 +1,6 @@
 /** Reads that must not be stale, and handing over without standing still. */
 import { describe, expect, test } from 'vitest';
-import { Reads } from '../../../../src/daemon/consensus/reads.ts';
+import { Reads } from '../../../../src/daemon/raft/reads.ts';
 import { LeaseLedger } from '../../../../src/lease/lease-ledger.ts';
 import { NodeLease } from '../../../../src/lease/node-lease.ts';
 import { aNode, messages, OPERATOR, TURN_ENDED } from '../../../daemon/a-node.ts';

@@ -1,0 +1,47 @@
+/** Calls a resource agent with a deadline. A missing agent, a timeout and an exception become outcomes. */
+import type { Clock } from '../../../lib/clock.ts';
+import { HoldfastError } from '../../../lib/error.ts';
+import type { Millis } from '../../../lib/ids.ts';
+import { withDeadline } from '../../../linux/deadline.ts';
+import type { Outcome, ResourceAgent } from '../../../resources/agent.ts';
+import type { Ports } from '../../world.ts';
+
+type Call = {
+  readonly type: string;
+  readonly timeoutMs: Millis;
+  readonly outer: AbortSignal;
+  readonly work: (
+    agent: ResourceAgent,
+    signal: AbortSignal,
+    renew: (timeoutMs: Millis) => void,
+  ) => Promise<Outcome>;
+  /** The outcome of a timeout. Default: MONITOR_TIMED_OUT. */
+  readonly late?: Outcome;
+  /** See `withDeadline`. */
+  readonly forgivesStall?: boolean;
+};
+
+export async function callAgent(
+  { clock, agents }: Pick<Ports, 'agents'> & { readonly clock: Clock },
+  { type, timeoutMs, outer, work, late, forgivesStall }: Call,
+): Promise<Outcome> {
+  const agent = agents.get(type);
+  if (agent === undefined) return failed('UNKNOWN_RESOURCE_TYPE', type);
+  try {
+    return await withDeadline({
+      clock,
+      timeoutMs,
+      outer,
+      forgivesStall,
+      work: (signal, renew) => work(agent, signal, renew),
+      late: () => late ?? failed('MONITOR_TIMED_OUT', `no answer within ${timeoutMs} ms`),
+    });
+  } catch (error) {
+    if (error instanceof HoldfastError) return failed(error.code, error.message);
+    return failed('INTERNAL', String(error));
+  }
+}
+
+export function failed(code: string, detail: string): Outcome {
+  return { status: 1, code, detail };
+}
