@@ -68,7 +68,7 @@ import { observe } from './operator/view/observe.ts';
 import { OperatorView } from './operator/view/operator-view.ts';
 import { OwnReboot } from './operator/view/own-reboot.ts';
 import { serviceSummary } from './operator/view/status.ts';
-import { deviceOfDisk } from './resources/types/disk/whereabouts.ts';
+import { deviceOfDisk } from './resources/storage/disk/whereabouts.ts';
 import { acceptLockKey } from './volume/gfs2/lock-keys.ts';
 import type { Notify, VolumePort } from './volume/port.ts';
 

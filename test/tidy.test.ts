@@ -24,6 +24,7 @@ const LAYERS: readonly string[] = [
   'planner',
   'fencing',
   'resources',
+  'owner',
   'volume',
   'mirror',
   'config',
@@ -537,7 +538,7 @@ describe('each rule reports a file that breaks it', () => {
     ),
     [
       'a step of root for a database',
-      { path: 'src/resources/types/redis/x.ts', text: 'setup.asRoot.run(...argv);' },
+      { path: 'src/resources/services/redis/x.ts', text: 'setup.asRoot.run(...argv);' },
       /trusts a name in 1 /,
     ],
     [

@@ -10,7 +10,7 @@
  */
 import { readDuration } from '../../src/lib/duration.ts';
 import { RECOVERY_TIME } from '../../src/operator/cli/recipes.ts';
-import { logLimitBytes, MIB } from '../../src/resources/service/recovery.ts';
+import { logLimitBytes, MIB } from '../../src/resources/services/recovery.ts';
 import { guestAddress, until } from '../../test/tools/lab/kernel/index.ts';
 import type { Lab } from '../../test/tools/lab/lab.ts';
 import { FLOATING_IP } from '../../test/tools/lab/lab-config.ts';

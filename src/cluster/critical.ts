@@ -1,7 +1,7 @@
 /**
  * Says which resources a group needs in order to serve. The run, the lapse rule, the short wait, the standby's check
  * and the guardian all ask this file, so they cannot disagree. The other resources are *optional*
- * (`resources/run/supervisor.ts`).
+ * (`owner/supervisor.ts`).
  */
 import { isDisk, type ResourceDefinition, STORAGE_TYPES } from './definition.ts';
 import { needsFencedStorage, withNeeds } from './dependencies.ts';

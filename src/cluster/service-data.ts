@@ -17,7 +17,7 @@ const needSchema = fields({
   /** The node that serves the data lacks it too. */
   isMissing: z.literal(true).optional(),
 });
-/** Something that the data use on their node, and that does not move with the group (`resources/service/needs.ts`). */
+/** Something that the data use on their node, and that does not move with the group (`resources/services/needs.ts`). */
 export type Need = z.infer<typeof needSchema>;
 
 const collationUseSchema = fields({ provider: z.enum(['libc', 'icu']), locale: text, of: text });
@@ -33,7 +33,7 @@ export const sortingSchema = fields({
   orders: table(text),
   uses: list(collationUseSchema),
 });
-/** The rules by which a database has sorted its indexes (`resources/types/postgresql/sort-guard.ts`). */
+/** The rules by which a database has sorted its indexes (`resources/services/postgresql/sort-guard.ts`). */
 export type Sorting = z.infer<typeof sortingSchema>;
 /** How a node sorts text. */
 export type SortRules = Omit<Sorting, 'uses'>;
@@ -66,7 +66,7 @@ export const dataStampSchema = fields({
   /** Set by a graceful stop: the modification times of the server's control files, in milliseconds. */
   seal: list(finite).optional(),
 });
-/** Tells the newest state of the data from a backup of them (`resources/service/stamp.ts`). */
+/** Tells the newest state of the data from a backup of them (`resources/services/stamp.ts`). */
 export type DataStamp = z.infer<typeof dataStampSchema>;
 
 const expectedDataSchema = z.union([

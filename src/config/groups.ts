@@ -14,7 +14,7 @@ import { allowsNode, DEFAULT_POLICY, policyOf } from '../cluster/policy.ts';
 import { isPowerFence } from '../cluster/power-duty.ts';
 import { PROBLEMS } from '../lib/problems.ts';
 import { classOf } from '../resources/manifests.ts';
-import { nodesWithoutDevice } from '../resources/types/power-fence/manifest.ts';
+import { nodesWithoutDevice } from '../resources/storage/power-fence/manifest.ts';
 import type { Fault, Path } from './fault.ts';
 import { checkNode, type Nodes } from './members.ts';
 import { checkLegs } from './mirror.ts';

@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { COMMON_DESCRIPTIONS, type Form } from '../resources/manifest.ts';
 import { MANIFESTS } from '../resources/manifests.ts';
-import { VOLUME_DISK } from '../resources/types/disk/manifest.ts';
+import { VOLUME_DISK } from '../resources/storage/disk/manifest.ts';
 import { DESCRIPTIONS } from './descriptions.ts';
 import { groupsFileSchema } from './groups-file.ts';
 import { PER_NODE } from './resources.ts';

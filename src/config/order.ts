@@ -6,7 +6,7 @@ import type { ResourceDefinition } from '../cluster/definition.ts';
 import { withNeeds } from '../cluster/dependencies.ts';
 import { isWithin } from '../linux/mounts.ts';
 import { classOf, MANIFESTS } from '../resources/manifests.ts';
-import { mountPointOf } from '../resources/stack/below.ts';
+import { mountPointOf } from '../resources/storage/below.ts';
 
 type Resource = Pick<ResourceDefinition, 'type' | 'parameters'>;
 

@@ -11,8 +11,8 @@ import { clusterFilesystemSchema } from '../config/schema.ts';
 import type { Form } from '../resources/manifest.ts';
 import { MANIFESTS } from '../resources/manifests.ts';
 import { asWritten } from '../resources/programs/values.ts';
-import { VOLUME_DISK } from '../resources/types/disk/manifest.ts';
-import { committedPowerSchema } from '../resources/types/power-fence/agent.ts';
+import { VOLUME_DISK } from '../resources/storage/disk/manifest.ts';
+import { committedPowerSchema } from '../resources/storage/power-fence/agent.ts';
 
 /** Names the first resource that its agent would refuse, and why. Null if there is none. */
 export function refusalOf({ group, resources }: GroupDefinition): string | null {

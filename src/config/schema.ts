@@ -1,10 +1,10 @@
-/** The keys of a configuration file. Unknown keys are refused. `types/index.ts` has the parameters of resources. */
+/** The keys of a configuration file. Unknown keys are refused. `resources/types.ts` has the parameters of resources. */
 
 import { z } from 'zod';
 import { memberNumberSchema } from '../cluster/definition.ts';
 import { isWitnessAddress, WITNESS_RULE } from '../cluster/witness-address.ts';
-import { volumeOptions } from '../resources/stack/mount-options.ts';
-import { mountPoint } from '../resources/stack/values.ts';
+import { volumeOptions } from '../resources/storage/mount-options.ts';
+import { mountPoint } from '../resources/storage/values.ts';
 import {
   absolutePath,
   duration,

@@ -2,7 +2,7 @@
 import type { ResourceDefinition } from '../cluster/definition.ts';
 import { isMirror } from '../cluster/mirror.ts';
 import { MAX_MAP_NAME, ownMapName } from '../linux/disk/map-names.ts';
-import { LAYERS, namesBelow } from '../resources/stack/below.ts';
+import { LAYERS, namesBelow } from '../resources/storage/below.ts';
 import type { PlacedResource } from './resources.ts';
 import type { Source } from './source.ts';
 import { Uses } from './uses.ts';

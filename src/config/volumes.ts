@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import type { VolumeDefinition } from '../cluster/definition.ts';
 import { lockNameFault } from '../cluster/name.ts';
-import { VOLUME_DISK } from '../resources/types/disk/manifest.ts';
+import { VOLUME_DISK } from '../resources/storage/disk/manifest.ts';
 import type { Path } from './fault.ts';
 import { warnOfWeakFence } from './groups.ts';
 import { checkNode, type Nodes } from './members.ts';

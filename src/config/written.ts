@@ -14,7 +14,7 @@ import { writtenDuration as duration } from '../lib/duration.ts';
 import type { ActionTimeouts } from '../resources/manifest.ts';
 import { MANIFESTS } from '../resources/manifests.ts';
 import { asWritten } from '../resources/programs/values.ts';
-import { VOLUME_DISK } from '../resources/types/disk/manifest.ts';
+import { VOLUME_DISK } from '../resources/storage/disk/manifest.ts';
 import { needsOf } from './order.ts';
 import { isParameter, isPerNode, PER_NODE } from './resources.ts';
 import { isMap, pick } from './shape.ts';

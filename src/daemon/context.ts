@@ -16,6 +16,9 @@ import type { LapseRecord } from '../lease/lapse-record.ts';
 import type { LeaseLedger } from '../lease/lease-ledger.ts';
 import type { NodeLease } from '../lease/node-lease.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
+import type { GroupResources } from '../owner/group-resources.ts';
+import type { GroupRun } from '../owner/group-run.ts';
+import type { RunPhase } from '../owner/run-types.ts';
 import type { LogProblem } from '../raft/log-store.ts';
 import type {
   Entry,
@@ -26,9 +29,6 @@ import type {
   SnapshotMeta,
 } from '../raft/types.ts';
 import type { WitnessRecord } from '../raft/witness/record.ts';
-import type { GroupResources } from '../resources/run/group-resources.ts';
-import type { GroupRun } from '../resources/run/group-run.ts';
-import type { RunPhase } from '../resources/run/run-types.ts';
 import type { WitnessProblem } from './witness/store.ts';
 
 /** The part of the configuration that decisions depend on. No other part reaches a trace. */

@@ -17,6 +17,7 @@ import type { LeaseEffect, LeaseEnd, LeaseEvent } from '../lease/node-lease.ts';
 import type { GroupId, Interconnect, Millis, NodeId } from '../lib/ids.ts';
 import type { DriverMessage } from '../mesh/control.ts';
 import type { Guests } from '../mesh/mesh.ts';
+import type { ActionVerb, RunEvent } from '../owner/run-types.ts';
 import type {
   Configuration,
   Entry,
@@ -28,7 +29,6 @@ import type {
 } from '../raft/types.ts';
 import type { WitnessCommand } from '../raft/witness/proxy.ts';
 import type { ActionContext } from '../resources/agent.ts';
-import type { ActionVerb, RunEvent } from '../resources/run/run-types.ts';
 import type { KernelAnswer } from '../volume/lock-port.ts';
 import type { RunCall } from '../volume/member-run.ts';
 import type { Mount } from '../volume/port.ts';

@@ -18,7 +18,7 @@ import type { MirrorPorts } from '../mirror/port.ts';
 import type { LogStore } from '../raft/log-store.ts';
 import type { DataRecords, ResourceAgent } from '../resources/agent.ts';
 import type { Prerequisites } from '../resources/prerequisites/prerequisites.ts';
-import type { MountPointLocks } from '../resources/stack/mount-point-locks.ts';
+import type { MountPointLocks } from '../resources/storage/mount-point-locks.ts';
 import type { LockPort } from '../volume/lock-port.ts';
 import type { Notify, VolumePort } from '../volume/port.ts';
 import type { NodeContext } from './context.ts';

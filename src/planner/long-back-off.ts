@@ -23,7 +23,7 @@ import { ageOf, type PlannerInput } from './planner-input.ts';
 /** A backoff lasts `factor` times as long as the group has been failing. */
 const BACKOFF = { shortestMs: 30_000, factor: 3, longestMs: 600_000 } as const;
 
-/** The storage or the network has failed, or the next start gets more time (`run/start-time.ts`). */
+/** The storage or the network has failed, or the next start gets more time (`owner/start-time.ts`). */
 const EXCUSED: ReadonlySet<string> = new Set([
   'DISK_FENCED',
   'DISK_NOT_FOUND',

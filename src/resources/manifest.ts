@@ -7,7 +7,7 @@ import type { Clock } from '../lib/clock.ts';
 import type { PacketFilter } from '../linux/network/packet-filter.ts';
 import type { ActionContext, ResourceAgent } from './agent.ts';
 import type { Prerequisites } from './prerequisites/prerequisites.ts';
-import type { MountPointLocks } from './stack/mount-point-locks.ts';
+import type { MountPointLocks } from './storage/mount-point-locks.ts';
 
 export type ActionTimeouts = Pick<
   ResourceDefinition,
@@ -52,13 +52,13 @@ export type Manifest = Form & {
    * Default: true, except for the class `application`.
    */
   readonly provesStop?: boolean;
-  /** Set for the types of `service/`. */
+  /** Set for the types of `services/`. */
   readonly service?: {
     /** The default of `port`. */
     readonly port: number;
     /** Some programs lose acknowledged data without the mount option `sync`. */
     readonly needsSyncMount: boolean;
-    /** It is a database, whose start may begin before its addresses are up (`run/README.md`, "An early start"). */
+    /** It is a database, whose start may begin before its addresses are up (`owner/README.md`, "An early start"). */
     readonly startsEarly: boolean;
     /** For a database: the default of `recovery-rate`. */
     readonly recoveryRate?: number;

@@ -1,7 +1,7 @@
-/** Looks up the types of `types/index.ts`. */
+/** Looks up the types of `resources/types.ts`. */
 import type { ResourceClass, ResourceDefinition } from '../cluster/definition.ts';
 import type { Manifest } from './manifest.ts';
-import * as types from './types/index.ts';
+import * as types from './types.ts';
 
 export const MANIFESTS: ReadonlyMap<string, Manifest> = new Map(
   Object.entries(types).sort(([first], [other]) => (first < other ? -1 : 1)),

@@ -10,7 +10,7 @@ import { ExpectedDisk } from '../../src/fencing/devices/expected-disk.ts';
 import { RealDisk } from '../../src/fencing/devices/real-disk.ts';
 import { listDisks } from '../../src/linux/disk/known-disks.ts';
 import { OperatorView, type OperatorViewOptions } from '../../src/operator/view/operator-view.ts';
-import { createDiskAgent } from '../../src/resources/types/disk/agent.ts';
+import { createDiskAgent } from '../../src/resources/storage/disk/agent.ts';
 import { DEFAULT_TARGET } from '../fencing/emulated/commands.ts';
 import { EmulatedTarget } from '../fencing/emulated/target.ts';
 import { execute } from '../fencing/emulated/verbs.ts';

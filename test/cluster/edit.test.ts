@@ -14,7 +14,7 @@ import { changesFor } from '../../src/cluster/wanted.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { whyRestartIsUnsafe } from '../../src/planner/unsafe-restart.ts';
 import { MANIFESTS } from '../../src/resources/manifests.ts';
-import { resource } from '../resources/run/a-run.ts';
+import { resource } from '../owner/a-run.ts';
 import { applyAll, assign, founded } from './a-cluster.ts';
 
 type Resources = readonly ResourceDefinition[];

@@ -6,7 +6,7 @@ import { OUTAGE_LEVEL } from '../../src/cluster/level.ts';
 import { leftBehind } from '../../src/cluster/predecessor.ts';
 import { revisionsOf } from '../../src/cluster/queries.ts';
 import { type ClusterState, INTERRUPTION_LIMIT, REVISION_LIMIT } from '../../src/cluster/state.ts';
-import { withTimeToStart } from '../../src/resources/run/start-time.ts';
+import { withTimeToStart } from '../../src/owner/start-time.ts';
 import { applyAll, assign, definition, founded, group, serving } from './a-cluster.ts';
 
 const by = 'ada';

@@ -3,7 +3,7 @@ import type { GroupDefinition, ResourceDefinition } from '../../src/cluster/defi
 import { faultOfNeeds } from '../../src/cluster/dependencies.ts';
 import { newProgramsOf, wayBack } from '../../src/cluster/new-programs.ts';
 import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
-import { changed, resource } from '../resources/run/a-run.ts';
+import { changed, resource } from '../owner/a-run.ts';
 
 type Resources = readonly ResourceDefinition[];
 type Parameters = ResourceDefinition['parameters'];

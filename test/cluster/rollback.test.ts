@@ -10,7 +10,7 @@ import { type ClusterState, FORMER_LIMIT, stateSchema } from '../../src/cluster/
 import { changesFor } from '../../src/cluster/wanted.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { whyRestartIsUnsafe } from '../../src/planner/unsafe-restart.ts';
-import { changed, resource } from '../resources/run/a-run.ts';
+import { changed, resource } from '../owner/a-run.ts';
 import { applyAll, assign, founded } from './a-cluster.ts';
 
 type Resources = readonly ResourceDefinition[];

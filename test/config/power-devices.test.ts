@@ -1,8 +1,8 @@
 /** The devices that cut power, as a file names them and as they are committed. */
 import { describe, expect, it } from 'vitest';
 import { parametersOf } from '../../src/resources/parameters.ts';
-import { committedPowerSchema } from '../../src/resources/types/power-fence/agent.ts';
-import { powerFence } from '../../src/resources/types/power-fence/manifest.ts';
+import { committedPowerSchema } from '../../src/resources/storage/power-fence/agent.ts';
+import { powerFence } from '../../src/resources/storage/power-fence/manifest.ts';
 
 const device = {
   node: 'node1',

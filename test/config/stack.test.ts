@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { checkGroupsFile } from '../../src/config/groups-file.ts';
 import { hasStem, mapName } from '../../src/linux/disk/map-names.ts';
-import { planStack } from '../../src/resources/stack/prepare.ts';
+import { planStack } from '../../src/resources/storage/prepare.ts';
 
 const resource = (name: string, type: string, parameters: object) => ({
   name,

@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { changesFor } from '../../src/cluster/wanted.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
-import { changed, resource } from '../resources/run/a-run.ts';
+import { changed, resource } from '../owner/a-run.ts';
 import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 import { groupNamed } from './a-group.ts';
 

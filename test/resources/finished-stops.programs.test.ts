@@ -6,8 +6,8 @@ import { monotonicClock as clock } from '../../src/linux/clock.ts';
 import {
   FloatingIpAgent,
   type FloatingIpOptions,
-} from '../../src/resources/types/floating-ip/agent.ts';
-import { SystemdAgent } from '../../src/resources/types/systemd/agent.ts';
+} from '../../src/resources/network/floating-ip/agent.ts';
+import { SystemdAgent } from '../../src/resources/programs/systemd/agent.ts';
 import { suiteScratch } from '../tools/scratch.ts';
 import { contextOf, resource } from './support/definitions.ts';
 

@@ -3,10 +3,10 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { isName } from '../../src/cluster/name.ts';
 import { monotonicClock as clock } from '../../src/linux/clock.ts';
 import { keyOf } from '../../src/resources/base-agent.ts';
+import { derivedMac, virtualMacDevice } from '../../src/resources/network/virtual-mac/agent.ts';
+import { ApplicationAgent } from '../../src/resources/programs/application/agent.ts';
+import { instanceOf } from '../../src/resources/programs/ocf/agent.ts';
 import { homeOf } from '../../src/resources/programs/process-home.ts';
-import { ApplicationAgent } from '../../src/resources/types/application/agent.ts';
-import { instanceOf } from '../../src/resources/types/ocf/agent.ts';
-import { derivedMac, virtualMacDevice } from '../../src/resources/types/virtual-mac/agent.ts';
 import { suiteScratch } from '../tools/scratch.ts';
 import { contextOf, resource } from './support/definitions.ts';
 

@@ -3,12 +3,12 @@ import { expect, it } from 'vitest';
 import type { Parameter } from '../../src/cluster/definition.ts';
 import { monotonicClock as clock } from '../../src/linux/clock.ts';
 import { OK } from '../../src/resources/agent.ts';
+import { floatingIpSchema } from '../../src/resources/network/floating-ip/manifest.ts';
 import { parametersOf } from '../../src/resources/parameters.ts';
-import { ApplicationAgent } from '../../src/resources/types/application/agent.ts';
-import { applicationSchema } from '../../src/resources/types/application/manifest.ts';
-import { filesystemSchema } from '../../src/resources/types/filesystem/manifest.ts';
-import { floatingIpSchema } from '../../src/resources/types/floating-ip/manifest.ts';
-import { ocfSchema } from '../../src/resources/types/ocf/manifest.ts';
+import { ApplicationAgent } from '../../src/resources/programs/application/agent.ts';
+import { applicationSchema } from '../../src/resources/programs/application/manifest.ts';
+import { ocfSchema } from '../../src/resources/programs/ocf/manifest.ts';
+import { filesystemSchema } from '../../src/resources/storage/filesystem/manifest.ts';
 import { contextOf, resource } from './support/definitions.ts';
 
 const mount = { disk: 'disk', directory: '/srv', fstype: 'xfs' };

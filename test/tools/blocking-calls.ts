@@ -31,7 +31,7 @@ export const EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>
     'fencing/devices/multipath/multipathd-gate.ts': 14,
     'lease/guardian/left-over.ts': 4,
     'lease/guardian/succession.ts': 5,
-    'resources/types/container/agent.ts': 1,
+    'resources/programs/container/agent.ts': 1,
     'linux/disk/block-device.ts': 5,
     'linux/disk/capacity.ts': 1,
     'linux/disk/gfs2-suspend.ts': 7,
@@ -49,7 +49,7 @@ export const EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>
     'linux/process/cgroup.ts': 11,
     'linux/process/process.ts': 1,
     'linux/process/task-limits.ts': 4,
-    'resources/types/container/place.ts': 1,
+    'resources/programs/container/place.ts': 1,
     'linux/undo.ts': 1,
   },
   'The driver of this device answers without a disk.': {

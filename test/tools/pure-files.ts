@@ -29,7 +29,7 @@ const PURE: readonly string[] = [
   'src/mirror/',
   'src/operator/what-if/',
   'src/fencing/protocol/',
-  'src/resources/run/',
+  'src/owner/',
   'src/daemon/driver.ts',
   ...DAEMON_SUBJECTS.map((subject) => `src/daemon/${subject}/`),
 ];

@@ -14,7 +14,7 @@ const PROVIDERS = /^src\/linux\/(files|descriptors|host\/(path-walk|trusted-path
 const ADVICE =
   /^src\/(lib\/problems\.ts|operator\/(cli\/(doctor\/|guesses|recipes)|dashboard\/page\/))/;
 /** Their `setup` runs each command as the service's user, unless they ask for `asRoot`. */
-const WITH_OWN_USER = /^src\/resources\/types\/(postgresql|mariadb|mysql|mysql-family|redis)\//;
+const WITH_OWN_USER = /^src\/resources\/services\/(postgresql|mariadb|mysql|mysql-family|redis)\//;
 
 /** For each reason: the files, and how many of their calls and commands need it. */
 export const PATH_EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
@@ -43,27 +43,27 @@ export const PATH_EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, nu
     'linux/process/task-limits.ts': 1,
     'mirror/kernel/kernel-mirror.ts': 6,
     'operator/cli/doctor/machine.ts': 1,
-    'resources/types/nfs-export/agent.ts': 2,
+    'resources/programs/nfs-export/agent.ts': 2,
   },
   "The path is an entry of root's own directory in /run or /var/cache.": {
     'fencing/devices/multipath/multipathd-gate.ts': 5,
     'linux/disk/gfs2-suspend.ts': 5,
     'linux/mapped-file.ts': 2,
     'linux/undo.ts': 3,
-    'resources/service/local-clients.ts': 1,
-    'resources/service/local-directories.ts': 1,
-    'resources/service/remarks.ts': 1,
-    'resources/types/container/agent.ts': 1,
-    'resources/types/container/place.ts': 2,
-    'resources/types/mysql-family/family.ts': 2,
-    'resources/types/nfs-server/agent.ts': 3,
-    'resources/types/nginx/program.ts': 2,
-    'resources/types/nginx/root-paths.ts': 1,
-    'resources/types/ocf/program.ts': 1,
-    'resources/types/postgresql/program.ts': 2,
-    'resources/types/redis/program.ts': 2,
-    'resources/types/samba/program.ts': 1,
-    'resources/types/systemd/drop-in.ts': 6,
+    'resources/services/local-clients.ts': 1,
+    'resources/services/local-directories.ts': 1,
+    'resources/services/remarks.ts': 1,
+    'resources/programs/container/agent.ts': 1,
+    'resources/programs/container/place.ts': 2,
+    'resources/services/mysql-family/family.ts': 2,
+    'resources/programs/nfs-server/agent.ts': 3,
+    'resources/services/nginx/program.ts': 2,
+    'resources/services/nginx/root-paths.ts': 1,
+    'resources/programs/ocf/program.ts': 1,
+    'resources/services/postgresql/program.ts': 2,
+    'resources/services/redis/program.ts': 2,
+    'resources/services/samba/program.ts': 1,
+    'resources/programs/systemd/drop-in.ts': 6,
     'volume/gfs2/anchor.ts': 3,
     'volume/gfs2/gfs2-mount.ts': 3,
     'volume/gfs2/preflight.ts': 1,
@@ -71,17 +71,17 @@ export const PATH_EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, nu
   "The step runs as the service's user, or on a path that is pinned or has passed `requireProtected`.":
     {
       'linux/process/portable-commands.ts': 1,
-      'resources/service/certificate.ts': 2,
-      'resources/service/data-directory.ts': 3,
-      'resources/service/includes.ts': 1,
-      'resources/service/local-clients.ts': 1,
-      'resources/service/opening.ts': 1,
-      'resources/service/setup.ts': 7,
-      'resources/service/stamp.ts': 1,
-      'resources/types/nginx/own-configuration.ts': 1,
-      'resources/types/nginx/program.ts': 1,
-      'resources/types/opensmtpd/spool.ts': 3,
-      'resources/types/samba/program.ts': 1,
+      'resources/services/certificate.ts': 2,
+      'resources/services/data-directory.ts': 3,
+      'resources/services/includes.ts': 1,
+      'resources/services/local-clients.ts': 1,
+      'resources/services/opening.ts': 1,
+      'resources/services/setup.ts': 7,
+      'resources/services/stamp.ts': 1,
+      'resources/services/nginx/own-configuration.ts': 1,
+      'resources/services/nginx/program.ts': 1,
+      'resources/services/opensmtpd/spool.ts': 3,
+      'resources/services/samba/program.ts': 1,
     },
   "These are the node's own files: its code, configuration, data directory and socket. See SECURITY.md.":
     {
@@ -109,7 +109,7 @@ export const PATH_EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, nu
       'operator/dashboard/assets.ts': 1,
       'operator/dashboard/settings.ts': 3,
       'operator/server/socket.ts': 4,
-      'resources/types/steps/agent.ts': 6,
+      'resources/programs/steps/agent.ts': 6,
     },
   "The files lie in a new directory of mode 0700, or are the node's own.": {
     'operator/cli/report.ts': 10,

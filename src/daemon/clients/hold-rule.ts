@@ -8,9 +8,9 @@ import { criticalIn } from '../../cluster/critical.ts';
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import type { GroupState } from '../../cluster/state.ts';
 import type { Millis } from '../../lib/ids.ts';
+import type { GroupResources } from '../../owner/group-resources.ts';
 import { classOf, MANIFESTS } from '../../resources/manifests.ts';
-import type { GroupResources } from '../../resources/run/group-resources.ts';
-import { DEFAULT_HOLD_MS } from '../../resources/types/floating-ip/manifest.ts';
+import { DEFAULT_HOLD_MS } from '../../resources/network/floating-ip/manifest.ts';
 import type { Output } from '../effects.ts';
 import type { OfKind } from '../events.ts';
 

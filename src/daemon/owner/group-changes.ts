@@ -1,6 +1,6 @@
 /**
  * Follows what operators change in a group that runs here: new definitions, restarts and reloads. This class says when
- * they are complete, so that the commands can wait for that. `resources/run/group-resources.ts` carries them out.
+ * they are complete, so that the commands can wait for that. `owner/group-resources.ts` carries them out.
  *
  * A new probe is *unproven* until it has succeeded once. A typing error in it must not restart a healthy application.
  */
@@ -9,9 +9,9 @@ import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { editOf } from '../../cluster/edit.ts';
 import type { GroupState, ResourceOrder } from '../../cluster/state.ts';
 import { isEqual } from '../../lib/equal.ts';
+import type { GroupResources } from '../../owner/group-resources.ts';
+import type { RunOutcome, RunResource } from '../../owner/run-types.ts';
 import { classOf } from '../../resources/manifests.ts';
-import type { GroupResources } from '../../resources/run/group-resources.ts';
-import type { RunOutcome, RunResource } from '../../resources/run/run-types.ts';
 
 type Resources = readonly ResourceDefinition[];
 type Guard = Pick<Extract<Command, { kind: 'edited' }>, 'group' | 'expectedEpoch' | 'node'>;

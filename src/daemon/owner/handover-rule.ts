@@ -1,7 +1,7 @@
 /** Decides whether a group would wait for the next daemon, and makes its handover (`handover.ts`). */
-import type { GroupResources } from '../../resources/run/group-resources.ts';
-import type { GroupRun } from '../../resources/run/group-run.ts';
-import { isCompletelyUp, restsAfterFailure, servesWithAll } from '../../resources/run/run-view.ts';
+import type { GroupResources } from '../../owner/group-resources.ts';
+import type { GroupRun } from '../../owner/group-run.ts';
+import { isCompletelyUp, restsAfterFailure, servesWithAll } from '../../owner/run-view.ts';
 import type { Context } from '../context.ts';
 import type { GroupContext } from '../effects.ts';
 import type { Handover } from './handover.ts';

@@ -31,7 +31,7 @@ export const handoverSchema = z.object({
   isExtended: z.boolean(),
   /** An address is being repaired. The next daemon has the group frozen, and starts the addresses again. */
   isRepairing: z.literal(true).optional(),
-  /** See `Inheritance` in `resources/run/run-types.ts`. */
+  /** See `Inheritance` in `owner/run-types.ts`. */
   dispensable: list(name).optional(),
   idle: list(name).optional(),
   changed: list(name).optional(),

@@ -16,8 +16,8 @@ import { type LocalGroup, type OwnerWait, runsIn } from '../../detector/heartbea
 import { GIVE_BACK_DETAILS } from '../../lib/give-back.ts';
 import type { Epoch, GroupId, Millis } from '../../lib/ids.ts';
 import { valuesAt } from '../../lib/map.ts';
-import type { GroupRun } from '../../resources/run/group-run.ts';
-import type { RunPhase } from '../../resources/run/run-types.ts';
+import type { GroupRun } from '../../owner/group-run.ts';
+import type { RunPhase } from '../../owner/run-types.ts';
 import { Part } from '../context.ts';
 import type { Effect } from '../effects.ts';
 import { report } from '../effects.ts';

@@ -1,7 +1,7 @@
 /**
  * One group that this node owns, in one epoch. It joins three things:
  *
- * - Its resources say what starts or stops next (`resources/run/group-resources.ts`).
+ * - Its resources say what starts or stops next (`owner/group-resources.ts`).
  * - The node's lease says whether clients may see the group (`lease/node-lease.ts`).
  * - The guardian tears the group down if this process cannot.
  *
@@ -15,7 +15,7 @@
  *
  * Operators may change its definition, or restart and reload a resource, within the epoch (`group-changes.ts`).
  *
- * For a restart, the group leaves a `handover.ts`. The next daemon follows `resources/run/adoption.ts`.
+ * For a restart, the group leaves a `handover.ts`. The next daemon follows `owner/adoption.ts`.
  *
  * Reference: src/lease/README.md, "Ownership and lease" and "Restart and disarm".
  */
@@ -43,13 +43,13 @@ import { assert, assertDefined } from '../../lib/assert.ts';
 import { isEqual } from '../../lib/equal.ts';
 import { OWNER_RESTARTED } from '../../lib/give-back.ts';
 import type { Millis } from '../../lib/ids.ts';
+import { GroupResources } from '../../owner/group-resources.ts';
+import type { GroupRun } from '../../owner/group-run.ts';
+import type { ActionEnd, Inheritance, RunEffect, RunEvent } from '../../owner/run-types.ts';
+import { isCompletelyUp } from '../../owner/run-view.ts';
+import { withTimeToStart } from '../../owner/start-time.ts';
 import { beforeStopMs, killTimeoutMs } from '../../planner/stop-budget.ts';
 import { classOf } from '../../resources/manifests.ts';
-import { GroupResources } from '../../resources/run/group-resources.ts';
-import type { GroupRun } from '../../resources/run/group-run.ts';
-import type { ActionEnd, Inheritance, RunEffect, RunEvent } from '../../resources/run/run-types.ts';
-import { isCompletelyUp } from '../../resources/run/run-view.ts';
-import { withTimeToStart } from '../../resources/run/start-time.ts';
 import { isStorage } from '../../resources/verdict.ts';
 import { type Context, Part } from '../context.ts';
 import { type Effect, type FreezeScope, type GroupContext, log, report } from '../effects.ts';

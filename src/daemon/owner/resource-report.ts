@@ -8,8 +8,8 @@ import { isDisk, type ResourceDefinition } from '../../cluster/definition.ts';
 import type { LocalGroup } from '../../detector/heartbeat.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { beginningOf } from '../../lib/shortened.ts';
-import type { ActionEnd, RunResource } from '../../resources/run/run-types.ts';
-import { timeThatSuffices } from '../../resources/run/start-time.ts';
+import type { ActionEnd, RunResource } from '../../owner/run-types.ts';
+import { timeThatSuffices } from '../../owner/start-time.ts';
 import { isStorage } from '../../resources/verdict.ts';
 
 /** A heartbeat carries positions in this list. So add new states at the end. */

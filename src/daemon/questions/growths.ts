@@ -1,6 +1,6 @@
 /**
  * This node's part in `holdfast disk grow`. A standby rescans the group's disks. The owner grows the stack
- * (`resources/stack/grow.ts`). That may take longer than a question may, so it is a job, and the operator asks again.
+ * (`resources/storage/grow.ts`). That may take longer than a question may, so it is a job, and the operator asks again.
  *
  * Each change needs the job's epoch, a valid lease and running storage. If a command outlasts them, the next owner's
  * reservation refuses its writes.
@@ -14,9 +14,9 @@ import { HoldfastError, messageOf } from '../../lib/error.ts';
 import type { GroupId, Millis } from '../../lib/ids.ts';
 import { withDeadline } from '../../linux/deadline.ts';
 import type { Question, Reply } from '../../mesh/question.ts';
-import type { StackOptions } from '../../resources/stack/devices.ts';
-import { type GrowthStep, resourcesToGrow, StackGrower } from '../../resources/stack/grow.ts';
-import { LINUX } from '../../resources/stack/host.ts';
+import type { StackOptions } from '../../resources/storage/devices.ts';
+import { type GrowthStep, resourcesToGrow, StackGrower } from '../../resources/storage/grow.ts';
+import { LINUX } from '../../resources/storage/host.ts';
 import type { NodeContext } from '../context.ts';
 import type { OfKind } from '../events.ts';
 import { contextOf } from '../owner/owned-group.ts';

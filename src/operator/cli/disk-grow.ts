@@ -3,7 +3,7 @@ import { groupOf } from '../../cluster/queries.ts';
 import { isComposite } from '../../lib/equal.ts';
 import { HoldfastError, hasCode } from '../../lib/error.ts';
 import { sizeText } from '../../linux/disk/known-disks.ts';
-import { namesBelow } from '../../resources/stack/below.ts';
+import { namesBelow } from '../../resources/storage/below.ts';
 import type { GrowAnswer } from '../api/operator.ts';
 import { type CommandContext, printResult, stateOf } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';

@@ -15,10 +15,10 @@ import { contentOf } from '../../linux/disk/format.ts';
 import { sizeText } from '../../linux/disk/known-disks.ts';
 import { ownMapName } from '../../linux/disk/map-names.ts';
 import type { ActionContext } from '../../resources/agent.ts';
-import { namesBelow } from '../../resources/stack/below.ts';
-import { deviceAt } from '../../resources/stack/devices.ts';
-import { planStack, StackMaker } from '../../resources/stack/prepare.ts';
-import { deviceOfDisk } from '../../resources/types/disk/whereabouts.ts';
+import { namesBelow } from '../../resources/storage/below.ts';
+import { deviceAt } from '../../resources/storage/devices.ts';
+import { deviceOfDisk } from '../../resources/storage/disk/whereabouts.ts';
+import { planStack, StackMaker } from '../../resources/storage/prepare.ts';
 import type { MirrorAnswer } from '../api/operator.ts';
 import { awaitResult, type WaitOptions } from './await-result.ts';
 import {

@@ -4,7 +4,7 @@ import type { GroupState } from '../../cluster/state.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { sizeText } from '../../linux/disk/known-disks.ts';
 import { geometryOf } from '../../mirror/geometry.ts';
-import { atOrBelow } from '../../resources/stack/devices.ts';
+import { atOrBelow } from '../../resources/storage/devices.ts';
 import type { MirrorGrowth, RestartAnswer } from '../api/operator.ts';
 import { awaitResult } from './await-result.ts';
 import { type CommandContext, stateOf } from './command.ts';

@@ -3,7 +3,7 @@
  *
  * Reference: Pacemaker Explained, "Fencing".
  */
-import { PASSWORDS } from '../../resources/types/power-fence/manifest.ts';
+import { PASSWORDS } from '../../resources/storage/power-fence/manifest.ts';
 import { type Cib, type CibNode, isFalse, matches, type Primitive } from './cib.ts';
 import { below, type Values } from './element.ts';
 import { typeOf } from './no-equal.ts';

@@ -13,10 +13,10 @@ import type { GroupId, NodeId } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import type { ActionContext, Outcome } from '../agent.ts';
 import { MANIFESTS } from '../manifests.ts';
+import { floatingIpSchema } from '../network/floating-ip/manifest.ts';
+import { virtualMacDevice } from '../network/virtual-mac/agent.ts';
 import { checkParameters } from '../parameters.ts';
-import { mountPointOf } from '../stack/below.ts';
-import { floatingIpSchema } from '../types/floating-ip/manifest.ts';
-import { virtualMacDevice } from '../types/virtual-mac/agent.ts';
+import { mountPointOf } from '../storage/below.ts';
 import { canonicalAddress, parseCidr, parseEndpoint } from '../values.ts';
 import type { HostFacts } from './host-facts.ts';
 

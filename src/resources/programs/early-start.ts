@@ -1,6 +1,7 @@
 /**
  * The agent's part of an *early start*, which begins while the group's addresses still wait for the old owner
- * (`../run/README.md`). The server binds to an address that this node does not have yet, so no client reaches it there.
+ * (`../../owner/README.md`). The server binds to an address that this node does not have yet, so no client reaches it
+ * there.
  */
 import type { Clock } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';

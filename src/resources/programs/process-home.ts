@@ -26,10 +26,10 @@ import { asUser, withoutRights } from '../../linux/process/user.ts';
 import { assignments, type Variables, variablesIn } from '../../linux/process/variables.ts';
 import type { Teardown } from '../../linux/teardown.ts';
 import { type Action, keyOf } from '../base-agent.ts';
-import type { applicationSchema } from '../types/application/manifest.ts';
-import type { stepsSchema } from '../types/steps/manifest.ts';
+import type { applicationSchema } from './application/manifest.ts';
 import { ApplicationRun } from './application-run.ts';
 import { readEnvironmentFile } from './environment-file.ts';
+import type { stepsSchema } from './steps/manifest.ts';
 
 /** The share of the start timeout that the lookup of a user may take. */
 const LOOKUP_SHARE = 0.9;

@@ -4,7 +4,7 @@
  * - `['http', URL]`: the status is 2xx or 3xx, or 401, 403 or 429 for "degraded";
  * - `['command', …argv]`: the exit status is 0, or 190 for "degraded" as in OCF 1.1. Status 75 means "starting
  *   or busy", and the last line of the output says how far the application has come;
- * - a function (`service/probe.ts`).
+ * - a function (`services/probe.ts`).
  *
  * No answer of a probe is proof, so none has status 7. A command may print what a client has sent, so its
  * output stays apart from the detail (`quoting.ts`). The body of an HTTP answer is never read.

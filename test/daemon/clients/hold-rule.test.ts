@@ -9,12 +9,8 @@ import {
 } from '../../../src/daemon/clients/hold-rule.ts';
 import type { GroupContext } from '../../../src/daemon/effects.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
-import type {
-  ActionVerb,
-  RunPhase,
-  RunResourceState,
-} from '../../../src/resources/run/run-types.ts';
-import { floatingIpSchema } from '../../../src/resources/types/floating-ip/manifest.ts';
+import type { ActionVerb, RunPhase, RunResourceState } from '../../../src/owner/run-types.ts';
+import { floatingIpSchema } from '../../../src/resources/network/floating-ip/manifest.ts';
 import { groupNamed } from '../a-group.ts';
 
 const USUAL = groupNamed('g', []).resources;

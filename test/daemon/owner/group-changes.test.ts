@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { GroupChanges } from '../../../src/daemon/owner/group-changes.ts';
-import { resource } from '../../resources/run/a-run.ts';
+import { resource } from '../../owner/a-run.ts';
 
 const GUARD = { group: 'g', expectedEpoch: 1, node: 'n1' };
 const APP = resource('app', 'application', []);

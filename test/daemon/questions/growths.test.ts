@@ -4,7 +4,7 @@ import type { NodeContext } from '../../../src/daemon/context.ts';
 import { Growths } from '../../../src/daemon/questions/growths.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { applyAll, assign, founded } from '../../cluster/a-cluster.ts';
-import { DISK_A, Host, named } from '../../resources/stack/a-host.ts';
+import { DISK_A, Host, named } from '../../resources/storage/a-host.ts';
 import { aNode } from '../a-node.ts';
 
 const LEASE_END_MS = 1_000;

@@ -9,11 +9,11 @@ import { WitnessLink } from '../../../src/daemon/witness/witness-link.ts';
 import type { NodeView, View } from '../../../src/detector/view.ts';
 import { assert, assertDefined } from '../../../src/lib/assert.ts';
 import { isEqual } from '../../../src/lib/equal.ts';
+import type { RunPhase } from '../../../src/owner/run-types.ts';
 import type { RaftMessage, RaftStatus, Role } from '../../../src/raft/types.ts';
 import type { WitnessCommand } from '../../../src/raft/witness/proxy.ts';
 import { firstRecord, type WitnessRecord } from '../../../src/raft/witness/record.ts';
 import { witnessName } from '../../../src/raft/witness/voter.ts';
-import type { RunPhase } from '../../../src/resources/run/run-types.ts';
 import { founded, member } from '../../cluster/a-cluster.ts';
 import { aNode, ofKind, TURN_ENDED } from '../a-node.ts';
 

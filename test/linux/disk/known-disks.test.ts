@@ -8,7 +8,7 @@ import {
   listDisks,
   pathsTo,
 } from '../../../src/linux/disk/known-disks.ts';
-import { diskSchema } from '../../../src/resources/types/disk/manifest.ts';
+import { diskSchema } from '../../../src/resources/storage/disk/manifest.ts';
 import { GLOBAL, LOCAL, naa, nameString, ofPort, page, sysBlock, TGT, t10 } from './pages.ts';
 
 const [WWID, FORMER] = [`naa.${GLOBAL}`, `naa.${LOCAL}`];

@@ -10,7 +10,7 @@ import { findBlockDevice, isFree } from '../../../src/linux/disk/block-device.ts
 import { DeviceOpens } from '../../../src/linux/disk/device-opens.ts';
 import { writerScans } from '../../../src/linux/disk/raw-writers.ts';
 import { OK } from '../../../src/resources/agent.ts';
-import { createDiskAgent } from '../../../src/resources/types/disk/agent.ts';
+import { createDiskAgent } from '../../../src/resources/storage/disk/agent.ts';
 import { DEFAULT_TARGET } from '../../fencing/emulated/commands.ts';
 import { DiskServer } from '../../fencing/emulated/server.ts';
 import { contextOf, resource } from '../../resources/support/definitions.ts';

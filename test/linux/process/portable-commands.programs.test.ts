@@ -4,9 +4,9 @@ import { readFileSync, realpathSync, statSync, symlinkSync, writeFileSync } from
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { gnuProgram, syncArgv } from '../../../src/linux/process/portable-commands.ts';
-import type { Site } from '../../../src/resources/service/port.ts';
-import { Setup } from '../../../src/resources/service/setup.ts';
-import { sortRulesHere } from '../../../src/resources/types/postgresql/sort-rules.ts';
+import type { Site } from '../../../src/resources/services/port.ts';
+import { sortRulesHere } from '../../../src/resources/services/postgresql/sort-rules.ts';
+import { Setup } from '../../../src/resources/services/setup.ts';
 import { STRACE, UUTILS, UUTILS_DIRECTORY } from '../../tools/sandbox/needs.ts';
 import { provide } from '../../tools/sandbox/packages.ts';
 import { scratch, suiteScratch } from '../../tools/scratch.ts';

@@ -5,7 +5,7 @@ import { changesFor } from '../../../src/cluster/wanted.ts';
 import type { Runtime } from '../../../src/daemon/runtime.ts';
 import { refuseUnsafeChanges } from '../../../src/operator/view/unsafe-changes.ts';
 import { applyAll, assign, founded } from '../../cluster/a-cluster.ts';
-import { resource } from '../../resources/run/a-run.ts';
+import { resource } from '../../owner/a-run.ts';
 
 type Resources = readonly ResourceDefinition[];
 

@@ -8,7 +8,7 @@ import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { mountAt } from '../../../src/linux/mounts.ts';
 import { startLongLived } from '../../../src/linux/process/long-lived.ts';
 import { trackFork } from '../../../src/linux/process/pending-forks.ts';
-import { FilesystemAgent } from '../../../src/resources/types/filesystem/agent.ts';
+import { FilesystemAgent } from '../../../src/resources/storage/filesystem/agent.ts';
 import { destroy } from '../../lease/guardian/support/guardian-process.ts';
 import { isAlive } from '../../linux/support/alive.ts';
 import { until } from '../../tools/until.ts';

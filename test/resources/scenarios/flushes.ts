@@ -3,7 +3,7 @@ import { equal } from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
-import { RouteAgent } from '../../../src/resources/types/route/agent.ts';
+import { RouteAgent } from '../../../src/resources/network/route/agent.ts';
 import { until } from '../../tools/until.ts';
 import { contextOf, resource } from '../support/definitions.ts';
 import { type NetworkStage, PUBLIC } from '../support/network-stage.ts';

@@ -2,7 +2,7 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { lchownSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
-import { MountPointLocks } from '../../../src/resources/stack/mount-point-locks.ts';
+import { MountPointLocks } from '../../../src/resources/storage/mount-point-locks.ts';
 import { resource } from '../support/definitions.ts';
 import type { DiskStage } from '../support/disk-stage.ts';
 import { must, works } from '../support/shell.ts';

@@ -3,7 +3,7 @@ import { deepEqual, equal, match } from 'node:assert/strict';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { addAddress, addressState, link } from '../../../src/linux/network/network.ts';
-import { FloatingIpAgent } from '../../../src/resources/types/floating-ip/agent.ts';
+import { FloatingIpAgent } from '../../../src/resources/network/floating-ip/agent.ts';
 import { until } from '../../tools/until.ts';
 import { contextOf, resource } from '../support/definitions.ts';
 import { type NetworkStage, PUBLIC } from '../support/network-stage.ts';

@@ -5,7 +5,7 @@ import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { addAddress } from '../../../src/linux/network/network.ts';
 import { undo } from '../../../src/linux/undo.ts';
-import { RouteAgent } from '../../../src/resources/types/route/agent.ts';
+import { RouteAgent } from '../../../src/resources/network/route/agent.ts';
 import { until } from '../../tools/until.ts';
 import { contextOf, resource } from '../support/definitions.ts';
 import { type NetworkStage, PUBLIC } from '../support/network-stage.ts';

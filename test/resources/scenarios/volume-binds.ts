@@ -4,7 +4,7 @@ import { closeSync, existsSync, mkdirSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { mountAt } from '../../../src/linux/mounts.ts';
-import { BindAgent } from '../../../src/resources/types/bind/agent.ts';
+import { BindAgent } from '../../../src/resources/storage/bind/agent.ts';
 import { usingVolume } from '../../volume/a-volume.ts';
 import { contextOf, resource } from '../support/definitions.ts';
 import { must } from '../support/shell.ts';

@@ -11,8 +11,8 @@ import { mkdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Parameter, ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
-import { ApplicationAgent } from '../../../src/resources/types/application/agent.ts';
-import { FilesystemAgent } from '../../../src/resources/types/filesystem/agent.ts';
+import { ApplicationAgent } from '../../../src/resources/programs/application/agent.ts';
+import { FilesystemAgent } from '../../../src/resources/storage/filesystem/agent.ts';
 import { contextOf, deviceOf, filesystemOn, resource } from './definitions.ts';
 import { must, works } from './shell.ts';
 

@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
-import { ApplicationAgent } from '../../../src/resources/types/application/agent.ts';
+import { ApplicationAgent } from '../../../src/resources/programs/application/agent.ts';
 import { contextOf, resource } from './definitions.ts';
 
 const [directory = '', user] = process.argv.slice(2);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
-import { ApplicationAgent } from '../../../src/resources/types/application/agent.ts';
+import { ApplicationAgent } from '../../../src/resources/programs/application/agent.ts';
 import { contextOf, resource } from './definitions.ts';
 
 export function slowProgram(

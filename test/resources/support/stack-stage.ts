@@ -14,12 +14,12 @@ import { PacketFilter } from '../../../src/linux/network/packet-filter.ts';
 import type { Teardown } from '../../../src/linux/teardown.ts';
 import { undo } from '../../../src/linux/undo.ts';
 import type { ActionContext, Outcome, ResourceAgent } from '../../../src/resources/agent.ts';
-import { StackGrower } from '../../../src/resources/stack/grow.ts';
-import { layerAgents } from '../../../src/resources/stack/prepare.ts';
-import { BindAgent } from '../../../src/resources/types/bind/agent.ts';
-import { createDiskAgent } from '../../../src/resources/types/disk/agent.ts';
-import { deviceOfDisk } from '../../../src/resources/types/disk/whereabouts.ts';
-import { FilesystemAgent } from '../../../src/resources/types/filesystem/agent.ts';
+import { BindAgent } from '../../../src/resources/storage/bind/agent.ts';
+import { createDiskAgent } from '../../../src/resources/storage/disk/agent.ts';
+import { deviceOfDisk } from '../../../src/resources/storage/disk/whereabouts.ts';
+import { FilesystemAgent } from '../../../src/resources/storage/filesystem/agent.ts';
+import { StackGrower } from '../../../src/resources/storage/grow.ts';
+import { layerAgents } from '../../../src/resources/storage/prepare.ts';
 import { contextOf } from './definitions.ts';
 import { must } from './shell.ts';
 

@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { type Nftables, nftables } from '../../../src/linux/network/nftables.ts';
 import { PacketFilter } from '../../../src/linux/network/packet-filter.ts';
-import { FloatingIpAgent } from '../../../src/resources/types/floating-ip/agent.ts';
+import { FloatingIpAgent } from '../../../src/resources/network/floating-ip/agent.ts';
 import { reporting } from '../../tools/contract/report-line.ts';
 import { until } from '../../tools/until.ts';
 import type { Scenario } from '../scenarios/addresses.ts';

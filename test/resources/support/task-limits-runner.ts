@@ -10,8 +10,8 @@ import { run } from '../../../src/linux/process/run.ts';
 import { type UndoOptions, undo } from '../../../src/linux/undo.ts';
 import { adopt } from '../../../src/resources/adopt.ts';
 import type { ResourceAgent } from '../../../src/resources/agent.ts';
-import { ApplicationAgent } from '../../../src/resources/types/application/agent.ts';
-import { OcfAgent } from '../../../src/resources/types/ocf/agent.ts';
+import { ApplicationAgent } from '../../../src/resources/programs/application/agent.ts';
+import { OcfAgent } from '../../../src/resources/programs/ocf/agent.ts';
 import { contextOf, resource } from './definitions.ts';
 
 assert.ok(existsSync('/dev/ubda'), 'this runs only in a guest kernel');

@@ -13,13 +13,13 @@ import { assertDefined } from '../../../src/lib/assert.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { deleteAddress } from '../../../src/linux/network/network.ts';
 import { addRule, deleteRule, hasRule } from '../../../src/linux/network/rules.ts';
+import { GroupResources } from '../../../src/owner/group-resources.ts';
+import type { RunEvent } from '../../../src/owner/run-types.ts';
 import type { ResourceAgent } from '../../../src/resources/agent.ts';
-import { GroupResources } from '../../../src/resources/run/group-resources.ts';
-import type { RunEvent } from '../../../src/resources/run/run-types.ts';
-import { ApplicationAgent } from '../../../src/resources/types/application/agent.ts';
-import { RouteAgent } from '../../../src/resources/types/route/agent.ts';
-import { RoutingRuleAgent } from '../../../src/resources/types/routing-rule/agent.ts';
-import { virtualMacDevice } from '../../../src/resources/types/virtual-mac/agent.ts';
+import { RouteAgent } from '../../../src/resources/network/route/agent.ts';
+import { RoutingRuleAgent } from '../../../src/resources/network/routing-rule/agent.ts';
+import { virtualMacDevice } from '../../../src/resources/network/virtual-mac/agent.ts';
+import { ApplicationAgent } from '../../../src/resources/programs/application/agent.ts';
 import {
   addressOn,
   addressOnMac,

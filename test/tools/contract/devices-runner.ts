@@ -4,7 +4,7 @@
  */
 import { createServer } from 'node:net';
 import { link } from '../../../src/linux/network/network.ts';
-import { derivedMac } from '../../../src/resources/types/virtual-mac/agent.ts';
+import { derivedMac } from '../../../src/resources/network/virtual-mac/agent.ts';
 import { addMachines, sh } from '../../resources/support/machines.ts';
 import {
   ALL,

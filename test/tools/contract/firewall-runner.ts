@@ -8,10 +8,10 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { examinePrerequisites } from '../../../src/operator/cli/doctor/prerequisites.ts';
+import { FloatingIpAgent } from '../../../src/resources/network/floating-ip/agent.ts';
 import { hostFacts } from '../../../src/resources/prerequisites/host-facts.ts';
 import { Prerequisites } from '../../../src/resources/prerequisites/prerequisites.ts';
 import { survey } from '../../../src/resources/prerequisites/survey.ts';
-import { FloatingIpAgent } from '../../../src/resources/types/floating-ip/agent.ts';
 import {
   addressOnMac,
   filter,

@@ -6,7 +6,7 @@ import { equal, match } from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
-import { ApplicationAgent } from '../../../src/resources/types/application/agent.ts';
+import { ApplicationAgent } from '../../../src/resources/programs/application/agent.ts';
 import { SmallDisk } from '../../daemon/raft/io/full-disk.ts';
 import { contextOf, resource } from '../../resources/support/definitions.ts';
 import { until } from '../until.ts';

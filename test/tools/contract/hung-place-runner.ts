@@ -7,7 +7,7 @@ import { equal, match, ok } from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
-import { ApplicationAgent } from '../../../src/resources/types/application/agent.ts';
+import { ApplicationAgent } from '../../../src/resources/programs/application/agent.ts';
 import { contextOf, resource } from '../../resources/support/definitions.ts';
 import { hungPlace } from '../../resources/support/hung-place.ts';
 import { reporting } from './report-line.ts';

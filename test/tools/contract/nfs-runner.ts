@@ -8,10 +8,10 @@ import { join } from 'node:path';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { PacketFilter } from '../../../src/linux/network/packet-filter.ts';
 import { undo } from '../../../src/linux/undo.ts';
-import { ApplicationAgent } from '../../../src/resources/types/application/agent.ts';
-import { FilesystemAgent } from '../../../src/resources/types/filesystem/agent.ts';
-import { NfsExportAgent } from '../../../src/resources/types/nfs-export/agent.ts';
-import { NfsServerAgent } from '../../../src/resources/types/nfs-server/agent.ts';
+import { ApplicationAgent } from '../../../src/resources/programs/application/agent.ts';
+import { NfsExportAgent } from '../../../src/resources/programs/nfs-export/agent.ts';
+import { NfsServerAgent } from '../../../src/resources/programs/nfs-server/agent.ts';
+import { FilesystemAgent } from '../../../src/resources/storage/filesystem/agent.ts';
 import {
   contextOf,
   deviceOf,

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { PacketFilter } from '../../../src/linux/network/packet-filter.ts';
 import { undo } from '../../../src/linux/undo.ts';
-import { OcfAgent } from '../../../src/resources/types/ocf/agent.ts';
+import { OcfAgent } from '../../../src/resources/programs/ocf/agent.ts';
 import { contextOf, resource } from '../../resources/support/definitions.ts';
 import { DiskStage } from '../../resources/support/disk-stage.ts';
 import { must } from '../../resources/support/shell.ts';

@@ -1,8 +1,8 @@
 /** The contract of the services, held against the builds that Debian 12 lacks. */
 import { expect, it } from 'vitest';
 import { requireKernel } from '../../linux/support/kernel.ts';
-import { postgresqlSorting } from '../../resources/service/postgresql-sorting.ts';
-import { postgresqlStart } from '../../resources/service/postgresql-start.ts';
+import { postgresqlSorting } from '../../resources/services/postgresql-sorting.ts';
+import { postgresqlStart } from '../../resources/services/postgresql-start.ts';
 import { stoppedService } from '../../resources/support/service-run.ts';
 import { provideBuild } from '../sandbox/builds.ts';
 import { serviceContract } from './service.ts';

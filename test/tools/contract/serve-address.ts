@@ -5,7 +5,7 @@
 
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { PacketFilter } from '../../../src/linux/network/packet-filter.ts';
-import { FloatingIpAgent } from '../../../src/resources/types/floating-ip/agent.ts';
+import { FloatingIpAgent } from '../../../src/resources/network/floating-ip/agent.ts';
 import { addressOn } from '../../resources/scenarios/labs.ts';
 import { contextOf } from '../../resources/support/definitions.ts';
 

@@ -6,7 +6,7 @@
 
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { link } from '../../../src/linux/network/network.ts';
-import { virtualMacDevice } from '../../../src/resources/types/virtual-mac/agent.ts';
+import { virtualMacDevice } from '../../../src/resources/network/virtual-mac/agent.ts';
 import {
   addressOn,
   filter,

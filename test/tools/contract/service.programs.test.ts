@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { MANIFESTS } from '../../../src/resources/manifests.ts';
-import type { Service } from '../../../src/resources/service/port.ts';
+import type { Service } from '../../../src/resources/services/port.ts';
 import { requireKernel } from '../../linux/support/kernel.ts';
 import { prepareService } from '../../resources/support/service-run.ts';
 import { interruptedFirstStarts, ioErrors, serviceContract } from './service.ts';

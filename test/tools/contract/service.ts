@@ -4,7 +4,7 @@
  */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { assertDefined } from '../../../src/lib/assert.ts';
-import { Setup } from '../../../src/resources/service/setup.ts';
+import { Setup } from '../../../src/resources/services/setup.ts';
 import { prepareService, type ServiceRun } from '../../resources/support/service-run.ts';
 import { until } from '../until.ts';
 import { nodeContract } from './service-on-node.ts';

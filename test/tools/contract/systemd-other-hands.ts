@@ -7,7 +7,7 @@ import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { textOf } from '../../../src/linux/kernel-files.ts';
 import { OK, type Outcome } from '../../../src/resources/agent.ts';
-import type { SystemdAgent } from '../../../src/resources/types/systemd/agent.ts';
+import type { SystemdAgent } from '../../../src/resources/programs/systemd/agent.ts';
 import { isAlive, untilFrozen } from '../../linux/support/alive.ts';
 import { contextOf, resource } from '../../resources/support/definitions.ts';
 import { must, works } from '../../resources/support/shell.ts';

@@ -22,7 +22,7 @@ import { PacketFilter } from '../../../src/linux/network/packet-filter.ts';
 import { startLongLived } from '../../../src/linux/process/long-lived.ts';
 import { undo } from '../../../src/linux/undo.ts';
 import type { Outcome } from '../../../src/resources/agent.ts';
-import { SystemdAgent } from '../../../src/resources/types/systemd/agent.ts';
+import { SystemdAgent } from '../../../src/resources/programs/systemd/agent.ts';
 import { contextOf, resource } from '../../resources/support/definitions.ts';
 import { must, works } from '../../resources/support/shell.ts';
 import { until } from '../until.ts';

@@ -6,7 +6,7 @@
 
 import { openFenceDevice } from '../../../src/fencing/devices/choose.ts';
 import { monotonicClock } from '../../../src/linux/clock.ts';
-import { createDiskAgent } from '../../../src/resources/types/disk/agent.ts';
+import { createDiskAgent } from '../../../src/resources/storage/disk/agent.ts';
 
 const [device = '', node = '1', epoch = '1', history = 'first', adapter = 'scsi', type = '1'] =
   process.argv.slice(2);

@@ -62,7 +62,7 @@ export const LAB_ONLY: readonly Mutant[] = [
       replace: '.length < 0',
     },
     {
-      file: 'src/resources/run/group-run.ts',
+      file: 'src/owner/group-run.ts',
       find: 'const isBearable =',
       replace: "if (code !== '') return;\n    const isBearable =",
     },

@@ -97,7 +97,7 @@ export const NEEDLESS_HARM: readonly Mutant[] = [
   },
   {
     name: 'frozen-action-is-not-silent',
-    file: 'src/resources/run/action.ts',
+    file: 'src/owner/action.ts',
     find: 'this.own.isHeldFrozen = true;',
     replace: '',
     breaks: 'A start or a stop that is frozen waits for the renewal.',
@@ -108,12 +108,12 @@ export const NEEDLESS_HARM: readonly Mutant[] = [
   },
   {
     name: 'restart-kills',
-    file: 'src/resources/run/group-run.ts',
+    file: 'src/owner/group-run.ts',
     find: 'if (!isVisible(slot) && isVisible(user)) user.action.force();',
     replace: 'if (isVisible(user)) user.action.force();',
     breaks: 'A restart in place is an orderly stop and a start.',
     caughtBy: {
-      file: 'test/resources/run/restart.test.ts',
+      file: 'test/owner/restart.test.ts',
       test: 'stops the dependents first',
     },
   },

@@ -16,7 +16,7 @@ import {
   type ResourceAgent,
 } from '../../../src/resources/agent.ts';
 import { failed } from '../../../src/resources/outcome.ts';
-import { allowPause } from '../../../src/resources/pause-allowance.ts';
+import { allowPause } from '../../../src/resources/storage/pause-allowance.ts';
 import type { Act } from './checkers/lease.ts';
 import type { FreezableClock } from './freezable-clock.ts';
 import { CLIENT_DEVICE } from './hellos.ts';

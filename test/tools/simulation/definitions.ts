@@ -7,7 +7,7 @@ import type {
 } from '../../../src/cluster/definition.ts';
 import { DEFAULT_POLICY } from '../../../src/cluster/policy.ts';
 import { MANIFESTS } from '../../../src/resources/manifests.ts';
-import { VOLUME_DISK } from '../../../src/resources/types/disk/manifest.ts';
+import { VOLUME_DISK } from '../../../src/resources/storage/disk/manifest.ts';
 import { LEG_NODES, legDeviceOf, MIRROR_RESOURCE } from './mirror/mirror.ts';
 import type { DiskSetting, GroupSetting, VolumeSetting } from './script.ts';
 

@@ -3,7 +3,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import type { GroupDefinition } from '../../../src/cluster/definition.ts';
 import { DEFAULT_POLICY } from '../../../src/cluster/policy.ts';
 import { groupNamed } from '../../daemon/a-group.ts';
-import { changed } from '../../resources/run/a-run.ts';
+import { changed } from '../../owner/a-run.ts';
 import { ScenarioCluster } from './scenario-cluster.ts';
 
 /** The old owner is dark, but its kernel answers for the address. So the wait of node2 goes on. */

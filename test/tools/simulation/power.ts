@@ -1,7 +1,7 @@
 /** The fence program of one machine. It reaches the BMCs of the others, which fail as fate says. */
 import type { AgentAnswer } from '../../../src/fencing/power/fence-agent.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
-import type { FencePrograms } from '../../../src/resources/types/power-fence/agent.ts';
+import type { FencePrograms } from '../../../src/resources/storage/power-fence/agent.ts';
 import type { Machine } from './machine.ts';
 import type { Parts } from './world.ts';
 

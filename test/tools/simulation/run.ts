@@ -10,7 +10,7 @@ import './engine.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
 import { clusterStatus } from '../../../src/operator/view/status.ts';
 import { whatIf } from '../../../src/operator/what-if/what-if.ts';
-import { LONGEST_PAUSE_MS } from '../../../src/resources/run/retry.ts';
+import { LONGEST_PAUSE_MS } from '../../../src/owner/retry.ts';
 import { healthy } from './agents.ts';
 import { snapshotOf } from './checkers/answers.ts';
 import { whyUnsettled } from './checkers/configuration.ts';

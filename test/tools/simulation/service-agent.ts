@@ -10,8 +10,8 @@ import {
   type DataDecision,
   decide,
   type FoundData,
-} from '../../../src/resources/service/decide.ts';
-import type { Mark } from '../../../src/resources/service/identity.ts';
+} from '../../../src/resources/services/decide.ts';
+import type { Mark } from '../../../src/resources/services/identity.ts';
 import { type AgentOptions, ApplicationAgent } from './agents.ts';
 import type { Cluster } from './cluster.ts';
 

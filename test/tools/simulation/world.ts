@@ -7,8 +7,8 @@ import type { Random } from '../../../src/lib/random.ts';
 import { failure, success } from '../../../src/lib/result.ts';
 import type { Mesh } from '../../../src/mesh/mesh.ts';
 import type { ResourceAgent } from '../../../src/resources/agent.ts';
-import { createDiskAgent } from '../../../src/resources/types/disk/agent.ts';
-import { PowerFenceAgent } from '../../../src/resources/types/power-fence/agent.ts';
+import { createDiskAgent } from '../../../src/resources/storage/disk/agent.ts';
+import { PowerFenceAgent } from '../../../src/resources/storage/power-fence/agent.ts';
 import type { LockPort } from '../../../src/volume/lock-port.ts';
 import {
   AddressAgent,

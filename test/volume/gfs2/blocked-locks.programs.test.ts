@@ -16,7 +16,7 @@ vi.mock('../../../src/volume/gfs2/lock-network.ts', async (original) => ({
   ...(await original<object>()),
   stalledHosts: async () => ['192.0.2.2'],
 }));
-vi.mock('../../../src/resources/shared-disk.ts', () => ({
+vi.mock('../../../src/resources/storage/shared-disk.ts', () => ({
   SharedDisk: class {
     join = async () => ({ status: 0 });
     defend = this.join;

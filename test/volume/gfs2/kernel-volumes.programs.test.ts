@@ -17,7 +17,7 @@ vi.mock('../../../src/volume/gfs2/gfs2-superblock.ts', () => ({
     journals: 1,
   }),
 }));
-vi.mock('../../../src/resources/shared-disk.ts', () => ({
+vi.mock('../../../src/resources/storage/shared-disk.ts', () => ({
   SharedDisk: class {
     join = async () => ({ status: 0 });
     close = () => {};

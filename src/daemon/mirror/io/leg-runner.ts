@@ -30,7 +30,7 @@ import {
   standingOf,
   standingOfUnknown,
 } from '../../../mirror/situation.ts';
-import type { LocalMirror } from '../../../resources/types/mirror/agent.ts';
+import type { LocalMirror } from '../../../resources/storage/mirror/agent.ts';
 import type { OfKind } from '../../events.ts';
 import { BeforeCopy } from './before-copy.ts';
 import { ChangeOver } from './change-over.ts';

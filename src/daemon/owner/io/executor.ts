@@ -17,6 +17,8 @@ import type { Clock } from '../../../lib/clock.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { GroupId, Millis, NodeId } from '../../../lib/ids.ts';
 import { abortable, withDeadline } from '../../../linux/deadline.ts';
+import type { ActionEnd, ActionVerb } from '../../../owner/run-types.ts';
+import { STOP_WITHIN_MS } from '../../../owner/supervisor.ts';
 import { adoptWithRetries } from '../../../resources/adopt.ts';
 import {
   type ActionContext,
@@ -27,8 +29,6 @@ import {
   type ResourceAgent,
 } from '../../../resources/agent.ts';
 import { classOf } from '../../../resources/manifests.ts';
-import type { ActionEnd, ActionVerb } from '../../../resources/run/run-types.ts';
-import { STOP_WITHIN_MS } from '../../../resources/run/supervisor.ts';
 import { isStorage } from '../../../resources/verdict.ts';
 import { ownedIn } from '../../clients/io/client-errands.ts';
 import type { GroupContext, Output } from '../../effects.ts';

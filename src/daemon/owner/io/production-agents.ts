@@ -11,8 +11,8 @@ import type { ResourceAgent } from '../../../resources/agent.ts';
 import type { AgentTools } from '../../../resources/manifest.ts';
 import { MANIFESTS } from '../../../resources/manifests.ts';
 import { Prerequisites } from '../../../resources/prerequisites/prerequisites.ts';
-import { MountPointLocks } from '../../../resources/stack/mount-point-locks.ts';
-import { deviceOfDisk } from '../../../resources/types/disk/whereabouts.ts';
+import { deviceOfDisk } from '../../../resources/storage/disk/whereabouts.ts';
+import { MountPointLocks } from '../../../resources/storage/mount-point-locks.ts';
 import type { World } from '../../world.ts';
 
 export async function productionAgents(

@@ -32,8 +32,8 @@ import { describeDisks, findByIdentity, knownDisks } from '../../../linux/disk/k
 import { bootEntries } from '../../../linux/host/boot-entries.ts';
 import { mountAt } from '../../../linux/mounts.ts';
 import { run } from '../../../linux/process/run.ts';
-import { bootUsersOf } from '../../../resources/types/disk/boot-users.ts';
-import { diskParameters, isRealDisk } from '../../../resources/types/disk/parameters.ts';
+import { bootUsersOf } from '../../../resources/storage/disk/boot-users.ts';
+import { diskParameters, isRealDisk } from '../../../resources/storage/disk/parameters.ts';
 import type { ClusterStatus } from '../../api/operator.ts';
 import { hasHiddenValues } from '../../server/disclosure.ts';
 import { counted } from '../render-faults.ts';

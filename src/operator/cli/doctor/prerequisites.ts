@@ -11,7 +11,7 @@ import {
   survey,
   writersOf,
 } from '../../../resources/prerequisites/survey.ts';
-import { readRemarks } from '../../../resources/service/remarks.ts';
+import { readRemarks } from '../../../resources/services/remarks.ts';
 import type { GroupStatus } from '../../api/operator.ts';
 import { hasHiddenValues } from '../../server/disclosure.ts';
 import { type Defined, resourcesOf } from './disks.ts';

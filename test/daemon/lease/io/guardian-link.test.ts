@@ -8,7 +8,7 @@ import { contextOf } from '../../../../src/daemon/owner/owned-group.ts';
 import type { ToGuardian } from '../../../../src/lease/guardian/messages.ts';
 import { isVital, timeOf } from '../../../../src/lease/guardian/undo-steps.ts';
 import type { ResourceAgent } from '../../../../src/resources/agent.ts';
-import { resource } from '../../../resources/run/a-run.ts';
+import { resource } from '../../../owner/a-run.ts';
 import { groupNamed } from '../../a-group.ts';
 import { aNode } from '../../a-node.ts';
 

@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import { emptyState, type GroupState } from '../../../../src/cluster/state.ts';
 import { type Action, Executor } from '../../../../src/daemon/owner/io/executor.ts';
+import type { ActionEnd, ActionVerb } from '../../../../src/owner/run-types.ts';
 import { OK, type ResourceAgent } from '../../../../src/resources/agent.ts';
-import type { ActionEnd, ActionVerb } from '../../../../src/resources/run/run-types.ts';
 import { VirtualClock } from '../../../tools/simulation/virtual-clock.ts';
 import { aNode } from '../../a-node.ts';
 

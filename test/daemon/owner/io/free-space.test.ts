@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { waitForFreeSpace } from '../../../../src/daemon/owner/io/free-space.ts';
 import type { ActionContext, ResourceAgent } from '../../../../src/resources/agent.ts';
-import { resource } from '../../../resources/run/a-run.ts';
+import { resource } from '../../../owner/a-run.ts';
 import { VirtualClock } from '../../../tools/simulation/virtual-clock.ts';
 
 it('a wait that is interrupted while the file system hangs does not end as if there were free space', async () => {

@@ -18,7 +18,7 @@ import {
 import { packKey } from '../../../../src/fencing/protocol/key.ts';
 import { monotonicClock } from '../../../../src/linux/clock.ts';
 import { multipathAbove, multipathMembers } from '../../../../src/linux/disk/block-device.ts';
-import { checkKeys } from '../../../../src/resources/types/disk/outcomes.ts';
+import { checkKeys } from '../../../../src/resources/storage/disk/outcomes.ts';
 import { contextOf } from '../../../resources/support/definitions.ts';
 import {
   ask,

@@ -5,7 +5,7 @@ import { leftBehind } from '../../../../src/cluster/predecessor.ts';
 import { WRITER_LIMIT } from '../../../../src/cluster/state.ts';
 import { clusterTag, packKey } from '../../../../src/fencing/protocol/key.ts';
 import { backoffOf } from '../../../../src/planner/long-back-off.ts';
-import { createDiskAgent } from '../../../../src/resources/types/disk/agent.ts';
+import { createDiskAgent } from '../../../../src/resources/storage/disk/agent.ts';
 import { applyAll, assign, founded, group, refusal } from '../../../cluster/a-cluster.ts';
 import { alive, Leader } from '../../../planner/a-plan.ts';
 import { contextOf, resource } from '../../../resources/support/definitions.ts';

@@ -4,7 +4,7 @@
  * A script is text for `sh -e`, and runs as root. It gets `$ip`, the mount point `$disk`, the service's directory
  * `$data`, its `$port`, the directory of its sockets `$run`, and `$home`, a directory on the local disk.
  */
-import type { Service } from '../../../../src/resources/service/port.ts';
+import type { Service } from '../../../../src/resources/services/port.ts';
 import type { Build } from '../../sandbox/builds.ts';
 import type { Needs } from '../../sandbox/packages.ts';
 

@@ -1,4 +1,4 @@
-import { service } from '../../../../src/resources/types/mariadb/program.ts';
+import { service } from '../../../../src/resources/services/mariadb/program.ts';
 import { commandsUnder } from '../../lab/first-hour/manual.ts';
 import { MARIADB } from '../../sandbox/needs.ts';
 import { HAS_BACKLOG, NEW_CERTIFICATE, type ServiceFixture } from './fixture.ts';

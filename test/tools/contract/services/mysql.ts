@@ -1,4 +1,4 @@
-import { service } from '../../../../src/resources/types/mysql/program.ts';
+import { service } from '../../../../src/resources/services/mysql/program.ts';
 import { commandsUnder } from '../../lab/first-hour/manual.ts';
 import { homeOf } from '../../sandbox/builds.ts';
 import type { ServiceFixture } from './fixture.ts';

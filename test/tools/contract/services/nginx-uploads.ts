@@ -1,7 +1,7 @@
 /** The tests write to nginx through WebDAV. Holdfast configures no uploads itself, so the tests add this location. */
 import { trustedPath, withPinned } from '../../../../src/linux/host/trusted-path.ts';
-import type { Service } from '../../../../src/resources/service/port.ts';
-import { service as nginx } from '../../../../src/resources/types/nginx/program.ts';
+import { service as nginx } from '../../../../src/resources/services/nginx/program.ts';
+import type { Service } from '../../../../src/resources/services/port.ts';
 
 /** Users in the file `passwords` may PUT and DELETE files in /uploads/. */
 export const uploadLocation = (data: string): string =>

@@ -1,4 +1,4 @@
-import { service } from '../../../../src/resources/types/opensmtpd/program.ts';
+import { service } from '../../../../src/resources/services/opensmtpd/program.ts';
 import { MAIL_SERVER } from '../../sandbox/needs.ts';
 import { CURL, NEW_CERTIFICATE, type ServiceFixture } from './fixture.ts';
 

@@ -1,4 +1,4 @@
-import { service } from '../../../../src/resources/types/postgresql/program.ts';
+import { service } from '../../../../src/resources/services/postgresql/program.ts';
 import { homeOf } from '../../sandbox/builds.ts';
 import { POSTGRESQL, POSTGRESQL_BIN } from '../../sandbox/needs.ts';
 import { NEW_CERTIFICATE, type ServiceFixture } from './fixture.ts';

@@ -1,4 +1,4 @@
-import { service } from '../../../../src/resources/types/redis/program.ts';
+import { service } from '../../../../src/resources/services/redis/program.ts';
 import { homeOf } from '../../sandbox/builds.ts';
 import { REDIS } from '../../sandbox/needs.ts';
 import { NEW_CERTIFICATE, type ServiceFixture } from './fixture.ts';

@@ -1,4 +1,4 @@
-import { service } from '../../../../src/resources/types/samba/program.ts';
+import { service } from '../../../../src/resources/services/samba/program.ts';
 import { SAMBA } from '../../sandbox/needs.ts';
 import { HAS_BACKLOG, type ServiceFixture } from './fixture.ts';
 

@@ -4,8 +4,8 @@
  * The service's account could simply destroy its data or stop its server, so it does nothing that amounts to that.
  * For example, it leaves no link in its data directory, because Holdfast rightly refuses data that lead off the disk.
  */
-import { MARKER } from '../../../../src/resources/service/identity.ts';
-import { DRAFT } from '../../../../src/resources/service/setup.ts';
+import { MARKER } from '../../../../src/resources/services/identity.ts';
+import { DRAFT } from '../../../../src/resources/services/setup.ts';
 import type { SiteGroup } from '../loop/site.ts';
 
 /** The account, a function of `plant.sh`, and its arguments. */

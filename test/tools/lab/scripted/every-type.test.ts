@@ -1,7 +1,7 @@
 /** A house rule: no type of resource ships without a start under the real unit. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import * as manifests from '../../../../src/resources/types/index.ts';
+import * as manifests from '../../../../src/resources/types.ts';
 import { resourcesOf, TRIALS, type Trial } from './every-type-groups.ts';
 
 function typesWithout(trials: readonly Trial[]): readonly string[] {

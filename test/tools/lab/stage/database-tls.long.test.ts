@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
-import { ENCRYPTED, UNTRUSTED } from '../../../resources/service/certificate.ts';
-import { askVersion, verifyCommand } from '../../../resources/service/certificate-manual.ts';
+import { ENCRYPTED, UNTRUSTED } from '../../../resources/services/certificate.ts';
+import { askVersion, verifyCommand } from '../../../resources/services/certificate-manual.ts';
 import { MARIADB, POSTGRESQL } from '../../sandbox/needs.ts';
 import { scratch } from '../../scratch.ts';
 import { floatingAddress } from '../lab-config.ts';

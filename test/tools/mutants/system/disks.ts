@@ -1,9 +1,9 @@
-/** The disk takes no write of an older owner: src/fencing, src/resources/types/disk/agent.ts. */
+/** The disk takes no write of an older owner: src/fencing, src/resources/storage/disk/agent.ts. */
 import type { SystemMutant } from './system-mutant.ts';
 
 const takeover = 'src/fencing/protocol/takeover.ts';
 const rules = 'src/fencing/protocol/takeover-rules.ts';
-const agent = 'src/resources/types/disk/agent.ts';
+const agent = 'src/resources/storage/disk/agent.ts';
 const holderFirst = {
   file: takeover,
   find: '[...olderKeys(facts).filter((key) => key !== holder), holder]',

@@ -1,8 +1,8 @@
-/** What starts and stops when: src/resources/run/, src/daemon/owner/io/executor.ts, the planner. */
+/** What starts and stops when: src/owner/, src/daemon/owner/io/executor.ts, the planner. */
 import type { SystemMutant } from './system-mutant.ts';
 
-const run = 'src/resources/run/group-run.ts';
-const rules = 'src/resources/run/next-action.ts';
+const run = 'src/owner/group-run.ts';
+const rules = 'src/owner/next-action.ts';
 const executor = 'src/daemon/owner/io/executor.ts';
 const placement = 'src/planner/placement.ts';
 
@@ -39,7 +39,7 @@ export const GROUPS: readonly SystemMutant[] = [
     replace: "action.is('started', 'resuming')",
     also: [
       {
-        file: 'src/resources/run/run-slots.ts',
+        file: 'src/owner/run-slots.ts',
         find: "'prepared', 'suspended']",
         replace: "'prepared', 'suspended', 'repairing']",
       },

@@ -7,7 +7,7 @@ const guardian = 'src/lease/guardian/guardian.ts';
 const owned = 'src/daemon/owner/owned-group.ts';
 
 const STOP_IS_NOT_FROZEN = {
-  file: 'src/resources/run/group-run.ts',
+  file: 'src/owner/group-run.ts',
   find: "action.is('stopping') && freezesStops",
   replace: "action.is('stopping') && freezesStops && false",
 };
@@ -44,7 +44,7 @@ export const LEASES: readonly SystemMutant[] = [
   },
   {
     name: 'stop-runs-beside-the-successor',
-    file: 'src/resources/run/run-slots.ts',
+    file: 'src/owner/run-slots.ts',
     find: ' && action.facts.isHeldFrozen',
     replace: '',
     also: [STOP_IS_NOT_FROZEN],

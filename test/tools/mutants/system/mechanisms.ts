@@ -4,9 +4,9 @@
  */
 import type { Edit, SystemMutant } from './system-mutant.ts';
 
-const disk = 'src/resources/types/disk/agent.ts';
+const disk = 'src/resources/storage/disk/agent.ts';
 const lease = 'src/lease/node-lease.ts';
-const run = 'src/resources/run/group-run.ts';
+const run = 'src/owner/group-run.ts';
 
 /** The guardian opens the packet filter for an hour, and meets no deadline before then. */
 const ARMED_FOR_AN_HOUR: Edit = {

@@ -2,8 +2,8 @@
 import type { RULES } from '../../owner/rules.ts';
 import type { SystemMutant } from './system-mutant.ts';
 
-const supervised = 'src/resources/run/supervised.ts';
-const supervisor = 'src/resources/run/supervisor.ts';
+const supervised = 'src/owner/supervised.ts';
+const supervisor = 'src/owner/supervisor.ts';
 const ownedGroup = 'src/daemon/owner/owned-group.ts';
 
 /** `rule`: the one that must report the mutant. */
@@ -12,7 +12,7 @@ type OwnerMutant = SystemMutant & { readonly rule: keyof typeof RULES };
 export const OWNER: readonly OwnerMutant[] = [
   {
     name: 'optional-outlives-the-lease',
-    file: 'src/resources/run/run-view.ts',
+    file: 'src/owner/run-view.ts',
     find: ' || isLapsed || ',
     replace: ' || ',
     breaks: 'Ownership and lease: a lapse kills an optional resource',
@@ -42,7 +42,7 @@ export const OWNER: readonly OwnerMutant[] = [
   },
   {
     name: 'unmount-below-an-optional-resource',
-    file: 'src/resources/run/next-action.ts',
+    file: 'src/owner/next-action.ts',
     find: "if (run.clearance === 'in-the-way') return waitsFor('optional-resources');",
     replace: '',
     breaks: 'Optional resources: they end before what they need',
@@ -52,7 +52,7 @@ export const OWNER: readonly OwnerMutant[] = [
   },
   {
     name: 'run-takes-optional-for-critical',
-    file: 'src/resources/run/group-resources.ts',
+    file: 'src/owner/group-resources.ts',
     find: 'criticalIn(resources.map(({ definition }) => definition))',
     replace: 'resources.map(({ definition }) => definition)',
     breaks: 'Optional resources: the run knows only the critical ones',

@@ -34,7 +34,7 @@ export const POWER: readonly SystemMutant[] = [
   },
   {
     name: 'start-before-power-fenced',
-    file: 'src/resources/run/next-action.ts',
+    file: 'src/owner/next-action.ts',
     find: 'if (awaitsPowerFenced && isPowerFence(need.definition)) return false;',
     replace: '',
     breaks: 'Fencing: the fenced resources start only after `power-fenced` is committed',

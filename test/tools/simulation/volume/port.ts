@@ -5,7 +5,7 @@ import type { LeaseEnd } from '../../../../src/lease/node-lease.ts';
 import { HoldfastError } from '../../../../src/lib/error.ts';
 import type { Epoch, Millis } from '../../../../src/lib/ids.ts';
 import { failure, success } from '../../../../src/lib/result.ts';
-import { SharedDisk } from '../../../../src/resources/shared-disk.ts';
+import { SharedDisk } from '../../../../src/resources/storage/shared-disk.ts';
 import { demand, viewOf } from '../../../../src/volume/gfs2/kernel-volumes.ts';
 import type {
   Generation,

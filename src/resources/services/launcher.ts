@@ -1,0 +1,87 @@
+/** The steps around the launch of a server: the checks of its data, and the places of its local clients. */
+
+import type { ExpectedData } from '../../cluster/service-data.ts';
+import type { Outcome } from '../agent.ts';
+import { failed } from '../outcome.ts';
+import type { OwnLogic } from '../programs/application/agent.ts';
+import { type DataOptions, prepareData } from './data-directory.ts';
+import { freeAddresses, linkSockets } from './local-clients.ts';
+import { refuseOpenAt } from './opening.ts';
+import type { LocalAccess, Site } from './port.ts';
+import { Setup } from './setup.ts';
+
+export type LauncherOptions = {
+  readonly optionsOf: (setup: Setup, signal: AbortSignal) => DataOptions;
+  /** The arguments that switch to the service's user. */
+  readonly prefix: readonly string[];
+  readonly logLimitBytes: number;
+  /** The floating addresses that an edit has added since the last server. */
+  readonly addedIps: readonly string[];
+};
+
+/** What the last launch has done for local clients. */
+type LocalPlaces = {
+  readonly access: LocalAccess;
+  readonly site: Site;
+  readonly addresses: readonly string[];
+  readonly linked: Promise<unknown>;
+};
+
+export class Launcher {
+  readonly #options: LauncherOptions;
+  #local: LocalPlaces | null = null;
+  #addsAddresses = true;
+  /** What the first try has expected. No server has served since, so `holdfast data accept` covers all tries. */
+  #origin: ExpectedData['kind'] | undefined;
+
+  constructor(options: LauncherOptions) {
+    this.#options = options;
+  }
+
+  readonly setUp: NonNullable<OwnLogic['setUp']> = async (command, signal) => {
+    const { optionsOf, prefix, logLimitBytes, addedIps } = this.#options;
+    const options = optionsOf(new Setup(command, signal, prefix), signal);
+    const { service, site, setup } = options;
+    const access = service.localAccess;
+    this.#local = null;
+    // A node that is known to sort differently must not use up a `holdfast data accept`.
+    if (options.expected.kind !== 'recorded') await service.sortGuard?.checkStart(options);
+    this.#origin ??= options.expected.kind;
+    const [more, wanted, settleSorting] = await prepareData(options, this.#origin, () =>
+      Promise.all([
+        service.launchOptions?.(site, setup, logLimitBytes) ?? [],
+        access?.wanted(site, setup),
+        service.sortGuard?.checkStart(options),
+      ]),
+    );
+    if (this.#origin === 'recorded') await refuseOpenAt(addedIps, options);
+    await settleSorting?.(more);
+    if (access === undefined || wanted === undefined) return more;
+    const addresses = this.#addsAddresses ? await freeAddresses(wanted, site) : [];
+    // Remote clients wait, so this runs beside the launch. The monitor repeats it, and reports what fails.
+    const linking = linkSockets({ access, site, setup: new Setup(null, signal, prefix) }, wanted);
+    this.#local = { access, site, addresses, linked: linking.catch(() => null) };
+    return addresses.length === 0
+      ? more
+      : [...more, ...access.listenOn([...site.ips, ...addresses])];
+  };
+
+  /** Takes the outcome of a start that has succeeded. The next resource may connect to the usual socket at once. */
+  async confirm(started: Outcome): Promise<Outcome> {
+    if (this.#local === null) return started;
+    const { access, site, addresses, linked } = this.#local;
+    await linked;
+    if (addresses.length === 0 || ((await access.hasFirstAddress?.(site)) ?? true)) return started;
+    return failed('APPLICATION_NOT_ANSWERING', `it could not listen on ${site.endpoints[0]}`);
+  }
+
+  /**
+   * Takes the outcome of a start that has failed, and says whether it is worth another try without the local addresses.
+   * Another server may have taken one at the same moment, or may hold a second port of this server there.
+   */
+  giveUpAddresses({ code }: Outcome): boolean {
+    if (code !== 'APPLICATION_EXITED' || !this.#local?.addresses.length) return false;
+    this.#addsAddresses = false;
+    return true;
+  }
+}

@@ -1,0 +1,33 @@
+/** MariaDB's part in the code that it shares with MySQL. */
+import { compareVersions } from '../installation.ts';
+import type { Dialect } from '../mysql-family/dialect.ts';
+import { accountsWithoutPassword } from './accounts.ts';
+
+export const MARIADB: Dialect = {
+  clientName: 'mariadb',
+  clientWithoutTls: ['--skip-ssl'],
+  pathOptions: [
+    'innodb-data-home-dir',
+    'innodb-log-group-home-dir',
+    'innodb-undo-directory',
+    'aria-log-dir-path',
+    'log-tc',
+    'log-ddl-recovery',
+    'master-info-file',
+    'relay-log-info-file',
+    'rocksdb-datadir',
+    'rocksdb-wal-dir',
+  ],
+  essentials: ['mysql'],
+  pluginsQuery: 'select dl from mysql.plugin union select dl from mysql.func',
+  accountsWithoutPassword,
+  listensWithoutGrants: true,
+  startsWithoutKey: false,
+  enforced: {
+    // Otherwise the names of its files depend on the node. This also keeps the binary log in the directory.
+    'log-basename': 'mariadb',
+    // In the role of a replica, a crash recovery cuts the last commits off the binary log, and rolls them back.
+    'init-rpl-role': 'MASTER',
+  },
+  takesAddressList: (version) => compareVersions(version, '10.11') >= 0,
+};

@@ -1,0 +1,205 @@
+/** PostgreSQL, from the programs of the distribution. The distribution's own instance is not used. */
+import { dirname } from 'node:path';
+import { HoldfastError } from '../../../lib/error.ts';
+import { linesOfPidFile } from '../../programs/application/pid-file.ts';
+import { compareVersions } from '../installation.ts';
+import type { Server, Service, Site } from '../port.ts';
+import type { RestartVerdict } from '../restart-finding.ts';
+import { type Setup, setupFailure, unsuitable } from '../setup.ts';
+import { forbidOwnRestart, launchOptions } from './launch-options.ts';
+import { localAccess } from './local-access.ts';
+import { removeStaleLocks, socketLockOf } from './locks.ts';
+import { opening } from './opening.ts';
+import { loginFiles, places, watchedPaths } from './places.ts';
+import { probe, readiness } from './probe.ts';
+import { psql } from './psql.ts';
+import { replacing } from './replacing.ts';
+import { rememberSettings } from './settings.ts';
+import { endWaits, reportInterrupted } from './shutdown.ts';
+import { noteNewData, sortGuard } from './sort-guard.ts';
+import { checkKey, offerTls } from './tls.ts';
+import { overrides, usage } from './usage.ts';
+import { dataVersion, identify, programDirectories, programsOf, servers } from './versions.ts';
+
+const DURABLE = ['--fsync=on', '--full-page-writes=on'];
+const PENDING_LOG = `select pg_wal_lsn_diff(pg_current_wal_lsn(), redo_lsn)
+  from pg_control_checkpoint() where not pg_is_in_recovery()`;
+/** A line that only cannot match, such as hostssl without TLS, also has an error. But it keeps its type. */
+const FAULTY_LOGIN = `select format('pg_hba.conf, line %s: %s', line_number, error) from pg_hba_file_rules
+  where type is null`;
+/** Only plain names count, and only where the server would look for them in its own directory alone. */
+const MISSING_PRELOAD = `select format('shared_preload_libraries names %s, which is not installed', library)
+  from (select setting from pg_file_settings where lower(name) = 'shared_preload_libraries'
+      order by seqno desc limit 1) as wanted,
+    regexp_split_to_table(wanted.setting, '[\\s,"]+') as library, pg_config
+  where library ~ '^\\w+$' and pg_config.name = 'PKGLIBDIR'
+    and not exists (select from pg_file_settings where lower(name) = 'dynamic_library_path')
+    and (pg_stat_file(pg_config.setting || '/' || library || '.so', true)).size is null`;
+const NEW_DATABASE = ['--no-sync', '--locale=C.UTF-8', '--data-checksums'];
+const LIBRARY_PLACES = ['../lib', '../lib64', '../lib/postgresql', '../lib64/pgsql'];
+/** It changes the line that an operator would edit, because a line at the end would override that edit. */
+const PREWARM = `s/^#shared_preload_libraries = ''/shared_preload_libraries = 'pg_prewarm'/
+$a pg_prewarm.autoprewarm_interval = 1min`;
+const LOGINS = ['--auth-local=peer', '--auth-host=scram-sha-256'];
+
+export const service: Service = {
+  needsRoot: false,
+  accounts: ['postgres'],
+  programName: 'postgres',
+  servers,
+  identify,
+  preferred: (found) => found.toSorted((a, b) => compareVersions(b.version, a.version)),
+  dataVersion,
+  libraryPlaces: LIBRARY_PLACES,
+  anchor: 'global',
+  controlFiles: async ({ directory }) => [`${directory}/global/pg_control`],
+
+  application: ({ directory, run, ips, port }) => ({
+    command: [
+      `${run}+bin/postgres`,
+      '-D',
+      directory,
+      '-k',
+      run,
+      '-h',
+      ips.join(),
+      `-p${port}`,
+      ...DURABLE,
+    ],
+    'pid-file': `${directory}/postmaster.pid`,
+    // SIGTERM would wait until the clients end their sessions.
+    'stop-signal': 'SIGINT',
+    progress: 'postgresql',
+  }),
+
+  pidFile: socketLockOf,
+  byHand: { servers: ['postgres'], tool: 'pg_ctl', directories: programDirectories },
+  // The eighth line has the server's state, in every language.
+  isShuttingDown: async ({ directory }) =>
+    (await linesOfPidFile(`${directory}/postmaster.pid`))[7] === 'stopping',
+
+  /** The system identifier that initdb has chosen is the first field of the control file. */
+  async identifier({ directory }, setup) {
+    const control = `${directory}/global/pg_control`;
+    const identifier = await setup.read('od', '-An', '-tu8', '-N8', control);
+    if (identifier !== '') return identifier;
+    throw new HoldfastError('SERVICE_DATA_MISSING', { detail: `${control} is missing or empty` });
+  },
+
+  async create(draft, site, setup) {
+    const { server } = site;
+    await setup.run(`${dirname(server.path)}/initdb`, ...NEW_DATABASE, ...LOGINS, draft);
+    await setup.run('sed', '-i', '$a host all all samenet scram-sha-256', `${draft}/pg_hba.conf`);
+    await addPrewarm(draft, server, setup);
+    await offerTls(draft, site, setup);
+    await noteNewData(draft, site, setup);
+  },
+
+  async vet(site, setup, { has }) {
+    const { directory } = site;
+    if (!(await has('PG_VERSION'))) {
+      throw unsuitable(
+        `${directory} has files, but no PG_VERSION; name the directory that has this file, or an empty one`,
+      );
+    }
+    if (!(await has('postgresql.conf'))) {
+      throw unsuitable(
+        `${directory} has no postgresql.conf; copy the settings there, on Debian from /etc/postgresql`,
+      );
+    }
+    programsOf(site, await dataVersion(site, setup));
+    // With this file, PostgreSQL makes a copy of a running server consistent.
+    if (!(await has('backup_label'))) await refuseLiveCopy(site, setup);
+  },
+
+  // PostgreSQL refuses the mode that mkdir gives to a directory.
+  adopt: ({ directory }, setup) => setup.run('chmod', 'g-w,o=', directory),
+
+  async configure(site, setup) {
+    const [version] = await Promise.all([
+      dataVersion(site, setup),
+      // These changes need not freeze with the lease, and a command in the cgroup takes longer.
+      setup.asRoot.output('install', '-d', '-o', site.account.name, site.run),
+    ]);
+    // The link outlives a restart of the daemon. No name of a resource has a plus.
+    await setup.asRoot.output('ln', '-sfT', programsOf(site, version), `${site.run}+bin`);
+  },
+
+  inspect: async (site, setup) => ({
+    places: await places(site, setup),
+    readPlaces: () => loginFiles(site, setup),
+    watched: () => watchedPaths(site, setup),
+    replacing: () => replacing(site, setup),
+    openByAccounts: () => opening(site, setup),
+    prepareLaunch: () => removeStaleLocks(site, setup),
+    checkRestart: () => checkSettings(site, setup),
+    async audit() {
+      await forbidOwnRestart(site, setup);
+      await rememberSettings(site, setup);
+      await checkpointTablespaces(site, setup);
+      await reportInterrupted(site, setup);
+    },
+    usage: (current) => usage(site, current),
+    overrides: () => overrides(site, setup),
+  }),
+
+  launchOptions,
+  localAccess,
+  sortGuard,
+  endWaits,
+  reload: async () => 'SIGHUP',
+  pendingLogQuery: async (site) => psql(site, PENDING_LOG),
+  flush: (site, setup) => setup.run(...psql(site, 'checkpoint')),
+
+  readiness,
+  probe,
+};
+
+/** After each start, this library reads the pages again that were in the cache. Red Hat packages it separately. */
+async function addPrewarm(draft: string, { path }: Server, setup: Setup): Promise<void> {
+  const places = LIBRARY_PLACES.map((place) => `${dirname(path)}/${place}/pg_prewarm.so`);
+  const found = await Promise.all(places.map((place) => setup.exists(place)));
+  if (found.includes(true)) await setup.run('sed', '-i', PREWARM, `${draft}/postgresql.conf`);
+}
+
+/**
+ * The files of such a copy are from different moments, and PostgreSQL may serve them without a complaint. The second
+ * line of the lock file names the server's directory, so a crash in this directory does not count.
+ */
+async function refuseLiveCopy({ directory }: Site, setup: Setup): Promise<void> {
+  const lock = `${directory}/postmaster.pid`;
+  const origin = await setup.read('sed', '-n', '2{p;q}', lock);
+  if (!origin.startsWith('/') || (await setup.succeeds('test', origin, '-ef', directory))) return;
+  throw unsuitable(
+    `the data were copied from ${origin} while its server ran; stop that server and copy them again, ` +
+      `or remove ${lock} if they are from an atomic snapshot or a crashed server`,
+  );
+}
+
+/** A reload ignores these faults, but a start fails. Only a running server can check them. */
+async function checkSettings(site: Site, setup: Setup): Promise<RestartVerdict> {
+  const firstError = `(${FAULTY_LOGIN}) union all (${MISSING_PRELOAD}) limit 1`;
+  const { status, stdout, stderr } = await setup.ask(...psql(site, firstError));
+  if (status !== 0) return { kind: 'unknown', reason: stderr.trim() };
+  if (stdout === '') return await checkKey(site, setup);
+  return { kind: 'unsafe', error: setupFailure(stdout.trim()) };
+}
+
+/**
+ * A recovery repeats CREATE TABLESPACE, and fails on a node that lacks the directory. So a local tablespace that was
+ * dropped again still prevents a failover, until the next checkpoint.
+ */
+async function checkpointTablespaces(site: Site, setup: Setup): Promise<void> {
+  const { directory } = site;
+  // A time in the future comes from the clock of an earlier owner.
+  const sinceCheckpoint = ['-newer', `${directory}/global/pg_control`, '!', '-newermt', 'now'];
+  const changed = await setup.output(
+    'find',
+    `${directory}/pg_tblspc/`,
+    '-prune',
+    ...sinceCheckpoint,
+  );
+  if (changed === '') return;
+  if (await setup.succeeds(...psql(site, 'checkpoint'))) return;
+  throw setupFailure('its tablespaces have changed; run CHECKPOINT before a failover');
+}

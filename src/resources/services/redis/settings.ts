@@ -1,0 +1,55 @@
+/** What Holdfast enforces in Redis, and what the user's settings ask of the node. */
+import { isAbsolute } from 'node:path';
+import { filesNeeded } from '../needs.ts';
+import type { LocalAccess, Site, Usage } from '../port.ts';
+import { overridden } from '../remarks.ts';
+import { boundHosts, filesOf, type RedisFiles, tlsOnlyPort } from './files.ts';
+
+export const ENFORCED: Readonly<Record<string, string>> = {
+  // Redis syncs each write before it answers, so an unfinished command at the end of its log was not acknowledged.
+  appendonly: 'yes',
+  appendfsync: 'always',
+  'no-appendfsync-on-rewrite': 'no',
+  'aof-load-truncated': 'yes',
+  // The settings of a distribution ask for the opposite.
+  daemonize: 'no',
+  supervised: 'no',
+  // Redis then prints to the application's log, where Holdfast finds the reason for a failed start.
+  logfile: '',
+};
+
+const FILE_SETTING = /^(loadmodule|tls-.*-file)$/;
+
+export function overrides(site: Site, files: RedisFiles): readonly string[] {
+  const port = tlsOnlyPort(site, files) === null && { port: `${site.port}` };
+  const own = {
+    dir: site.directory,
+    pidfile: `${site.run}/pid`,
+    'shutdown-on-sigterm': 'force now',
+  };
+  return overridden({ ...ENFORCED, ...port, ...own }, (name) => files.settings.get(name));
+}
+
+export function usage({ lines }: RedisFiles): Usage {
+  const files = lines.filter(([name]) => FILE_SETTING.test(name));
+  // A module's path may be followed by its arguments.
+  return {
+    needs: filesNeeded(files.map(([name, value]) => [name, value.replace(/\.so\s.*/, '.so')])),
+  };
+}
+
+export const localAccess: LocalAccess = {
+  async wanted(site, setup) {
+    const files = await filesOf(site, setup);
+    const socket = files.settings.get('unixsocket') ?? '';
+    return {
+      hosts: boundHosts(files),
+      isDefault: !files.settings.has('bind'),
+      sockets: isAbsolute(socket) ? [socket] : [],
+    };
+  },
+
+  listenOn: (ips) => ['--bind', ...ips],
+  packageDirectories: ['/run/redis', '/run/valkey'],
+  socket: ({ run }) => `${run}/socket`,
+};

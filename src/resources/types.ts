@@ -1,0 +1,30 @@
+/** The types of resource, each under the name that a file gives it. */
+
+export { manifest as 'emulated-address' } from './network/emulated-address/manifest.ts';
+export { manifest as 'floating-ip' } from './network/floating-ip/manifest.ts';
+export { manifest as route } from './network/route/manifest.ts';
+export { manifest as 'routing-rule' } from './network/routing-rule/manifest.ts';
+export { manifest as 'virtual-mac' } from './network/virtual-mac/manifest.ts';
+export { manifest as application } from './programs/application/manifest.ts';
+export { manifest as container } from './programs/container/manifest.ts';
+export { manifest as 'nfs-export' } from './programs/nfs-export/manifest.ts';
+export { manifest as 'nfs-server' } from './programs/nfs-server/manifest.ts';
+export { manifest as ocf } from './programs/ocf/manifest.ts';
+export { manifest as steps } from './programs/steps/manifest.ts';
+export { manifest as systemd } from './programs/systemd/manifest.ts';
+export { manifest as mariadb } from './services/mariadb/manifest.ts';
+export { manifest as mysql } from './services/mysql/manifest.ts';
+export { manifest as nginx } from './services/nginx/manifest.ts';
+export { manifest as opensmtpd } from './services/opensmtpd/manifest.ts';
+export { manifest as postgresql } from './services/postgresql/manifest.ts';
+export { manifest as redis } from './services/redis/manifest.ts';
+export { manifest as samba } from './services/samba/manifest.ts';
+export { manifest as bind } from './storage/bind/manifest.ts';
+export { manifest as disk } from './storage/disk/manifest.ts';
+export { manifest as filesystem } from './storage/filesystem/manifest.ts';
+export { manifest as luks } from './storage/luks/manifest.ts';
+export { manifest as mirror } from './storage/mirror/manifest.ts';
+export { manifest as partition } from './storage/partition/manifest.ts';
+export { manifest as 'power-fence' } from './storage/power-fence/manifest.ts';
+export { manifest as volume } from './storage/volume/manifest.ts';
+export { manifest as 'volume-group' } from './storage/volume-group/manifest.ts';
