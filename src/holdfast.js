@@ -68,7 +68,7 @@ if (!bundled && /[\\/]node_modules[\\/]/.test(here)) {
   await main(process.argv.slice(3));
 } else if (major >= LEAST_NODE) {
   const endSignal = firstEndSignal();
-  const { runCommandLine } = await import('./operator/cli/main.ts');
+  const { runCommandLine } = await import('./cli/main.ts');
   await runCommandLine(process.argv.slice(2), async () => {
     const { main } = await import('./main.ts');
     return { main: (options, overrides) => main(options, overrides, endSignal) };

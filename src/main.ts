@@ -5,6 +5,7 @@
  * An error of the configuration is reported before anything runs.
  */
 import { flushCompileCache } from 'node:module';
+import type { RunOptions } from './cli/local.ts';
 import { placeText } from './config/fault.ts';
 import { type ConfigOverrides, loadConfig } from './config/load.ts';
 import type { NodeConfig } from './config/types.ts';
@@ -26,12 +27,11 @@ import { onLogRotation } from './linux/host/signals.ts';
 import { createLogger, type Logger } from './linux/logger/logger.ts';
 import { shareNameLookups } from './linux/network/name-lookup.ts';
 import { endNonlocalBindAfterCrash } from './linux/network/nonlocal-bind.ts';
-import type { RunOptions } from './operator/cli/local.ts';
 import { Notifier } from './operator/notify/notifier.ts';
 import type { Receiver } from './operator/notify/outbox.ts';
 import { receiverOf } from './operator/notify/receivers.ts';
+import type { OperatorView } from './operator/orders/operator-view.ts';
 import type { AccessRules } from './operator/server/access.ts';
-import type { OperatorView } from './operator/view/operator-view.ts';
 
 /**
  * A new daemon is busy with handshakes, the log and V8's compilers. At a high priority it would take two

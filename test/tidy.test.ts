@@ -31,6 +31,8 @@ const LAYERS: readonly string[] = [
   'mesh',
   'daemon',
   'operator',
+  'dashboard',
+  'cli',
   'start-daemon.ts',
   'main.ts',
   'holdfast.js',
@@ -116,7 +118,7 @@ function nativeProblems(source: Source): string[] {
 
 /** What takes seconds with many groups is computed by the process that asks; a daemon has heartbeats to send. */
 const FOR_ASKERS = /(^|\/)what-if\/what-if\.ts$/;
-const ASKERS = ['cli', 'dashboard', 'pacemaker'].map((name) => `src/operator/${name}/`);
+const ASKERS = ['src/cli/', 'src/dashboard/'];
 
 function loopProblems(source: Source): string[] {
   if (!source.path.startsWith('src/') || isIn(ASKERS, source.path)) return [];
@@ -292,21 +294,21 @@ function wordProblems({ path, text }: Source): string[] {
 
 /** The code that writes the history, carries it to the operator socket, or shows it to people. */
 const FOR_PEOPLE: readonly string[] = [
-  ...['api', 'dashboard', 'explain', 'metrics', 'notify', 'server'].map(
-    (name) => `operator/${name}/`,
-  ),
-  'operator/cli/ask.ts',
-  'operator/cli/help.ts',
-  'operator/cli/doctor/doctor.ts',
+  ...['api', 'explain', 'metrics', 'notify', 'server'].map((name) => `operator/${name}/`),
+  'dashboard/',
+  'cli/inspect/ask.ts',
+  'cli/help.ts',
+  'cli/doctor/doctor.ts',
   'planner/timeline.ts',
-  'operator/view/failover-estimate.ts',
-  'operator/view/served-since.ts',
+  'operator/status/failover-estimate.ts',
+  'operator/status/served-since.ts',
   'cluster/history.ts',
   'cluster/state.ts',
   'daemon/raft/replica.ts',
   'daemon/effects.ts',
-  ...['observe', 'operator-view', 'status', 'volume-status', 'why-not-served'].map(
-    (name) => `operator/view/${name}.ts`,
+  'operator/orders/operator-view.ts',
+  ...['observe', 'status', 'volume-status', 'why-not-served'].map(
+    (name) => `operator/status/${name}.ts`,
   ),
 ];
 
@@ -488,7 +490,7 @@ describe('each rule reports a file that breaks it', () => {
     ],
     [
       'a sentence without an actor',
-      { path: 'src/operator/cli/x.ts', text: "/** x */\nsay('see http://x: nobody leads');" },
+      { path: 'src/cli/x.ts', text: "/** x */\nsay('see http://x: nobody leads');" },
       /name the actor/,
     ],
     [

@@ -8,8 +8,9 @@
  * All sides get the same tuning. `postgresql` leaves the database and the cluster manager at their defaults.
  * `postgresql-tuned` gives each database the WAL limit of Holdfast's recipe, and each peer its shortest timeouts.
  */
+
+import { RECOVERY_TIME } from '../../src/cli/groups/recipes.ts';
 import { readDuration } from '../../src/lib/duration.ts';
-import { RECOVERY_TIME } from '../../src/operator/cli/recipes.ts';
 import { logLimitBytes, MIB } from '../../src/resources/services/recovery.ts';
 import { guestAddress, until } from '../../test/tools/lab/kernel/index.ts';
 import type { Lab } from '../../test/tools/lab/lab.ts';

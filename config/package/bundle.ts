@@ -145,8 +145,8 @@ export async function bundle({
   copyPage(outDirectory);
 }
 
-/** What `src/operator/dashboard/assets.ts` gives out to browsers; it takes the types out itself. */
-const PAGE = ['operator/dashboard/page', 'operator/explain', 'lib'] as const;
+/** What `src/dashboard/assets.ts` gives out to browsers; it takes the types out itself. */
+const PAGE = ['dashboard/page', 'operator/explain', 'lib'] as const;
 
 function copyPage(outDirectory: string): void {
   for (const folder of PAGE) {

@@ -16,9 +16,9 @@ import {
 } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { completionScript } from '../../src/cli/completion.ts';
+import { createProgram } from '../../src/cli/program.ts';
 import { SMALL_NODE } from '../../src/daemon/witness/io/network/argv.ts';
-import { completionScript } from '../../src/operator/cli/completion.ts';
-import { createProgram } from '../../src/operator/cli/program.ts';
 import { bundle, root } from './bundle.ts';
 import { debianChangelog } from './changelog.ts';
 import { launcher } from './launcher.ts';

@@ -1,7 +1,7 @@
 /** Makes the manual pages from the command line's own help and from the problem codes. Reference: man(7). */
 import type { Command } from 'commander';
+import { ENVIRONMENT, EXIT_STATUSES } from '../../src/cli/help.ts';
 import { PROBLEMS } from '../../src/lib/problems.ts';
-import { ENVIRONMENT, EXIT_STATUSES } from '../../src/operator/cli/help.ts';
 
 type Page = readonly [path: string, text: string];
 type Sections = Readonly<Record<string, readonly string[]>>;

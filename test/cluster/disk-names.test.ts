@@ -9,7 +9,7 @@ import type { Runtime } from '../../src/daemon/runtime.ts';
 import { ExpectedDisk } from '../../src/fencing/devices/expected-disk.ts';
 import { RealDisk } from '../../src/fencing/devices/real-disk.ts';
 import { listDisks } from '../../src/linux/disk/known-disks.ts';
-import { OperatorView, type OperatorViewOptions } from '../../src/operator/view/operator-view.ts';
+import { OperatorView, type OperatorViewOptions } from '../../src/operator/orders/operator-view.ts';
 import { createDiskAgent } from '../../src/resources/storage/disk/agent.ts';
 import { DEFAULT_TARGET } from '../fencing/emulated/commands.ts';
 import { EmulatedTarget } from '../fencing/emulated/target.ts';

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { GroupDefinition, ResourceDefinition } from '../../src/cluster/definition.ts';
 import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
 import { whyGroup } from '../../src/operator/explain/why.ts';
-import { clusterStatus } from '../../src/operator/view/status.ts';
+import { clusterStatus } from '../../src/operator/status/status.ts';
 import type { Illness } from '../tools/simulation/agents.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
 import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';

@@ -1,7 +1,7 @@
 /** Whole failovers with the production driver, on a virtual clock: every situation of the README. */
 import { describe, expect, it } from 'vitest';
 import type { Command } from '../../src/cluster/command.ts';
-import { clusterStatus } from '../../src/operator/view/status.ts';
+import { clusterStatus } from '../../src/operator/status/status.ts';
 import { INTERCONNECTS } from '../tools/simulation/cluster.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
 import {

@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { placeAfter } from '../../src/daemon/members/rollback-guard.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
-import { clusterStatus } from '../../src/operator/view/status.ts';
+import { clusterStatus } from '../../src/operator/status/status.ts';
 import { Cluster } from '../tools/simulation/cluster.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
 import { setMode } from '../tools/simulation/faults/operators.ts';

@@ -4,7 +4,7 @@ import type { GroupDefinition } from '../../src/cluster/definition.ts';
 import { policyOf } from '../../src/cluster/policy.ts';
 import { leave } from '../../src/daemon/leave.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
-import { clusterStatus } from '../../src/operator/view/status.ts';
+import { clusterStatus } from '../../src/operator/status/status.ts';
 import { type ActionContext, OK, type Outcome } from '../../src/resources/agent.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
 import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';

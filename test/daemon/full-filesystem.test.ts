@@ -3,7 +3,7 @@ import { beforeEach, expect, it } from 'vitest';
 import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { createMetrics } from '../../src/operator/metrics/metrics.ts';
-import { clusterStatus } from '../../src/operator/view/status.ts';
+import { clusterStatus } from '../../src/operator/status/status.ts';
 import { healthy, type Illness } from '../tools/simulation/agents.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
 import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';

@@ -1,7 +1,7 @@
 /** What is served under maintenance, and goes down with its daemon, its lease or its machine. */
 import { describe, expect, it } from 'vitest';
 import type { Command, Mode } from '../../src/cluster/command.ts';
-import { clusterStatus } from '../../src/operator/view/status.ts';
+import { clusterStatus } from '../../src/operator/status/status.ts';
 import { INTERCONNECTS } from '../tools/simulation/cluster.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
 import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { OwnedGroup } from '../../src/daemon/owner/owned-group.ts';
 import { CHECKED_AT_ONCE } from '../../src/daemon/owner/preflight.ts';
 import { GroupStatusSender } from '../../src/detector/group-status.ts';
-import { OperatorView, type OperatorViewOptions } from '../../src/operator/view/operator-view.ts';
+import { OperatorView, type OperatorViewOptions } from '../../src/operator/orders/operator-view.ts';
 import { Focus } from '../../src/planner/focus.ts';
 import { MembershipCluster } from './membership-cluster.ts';
 

@@ -1,7 +1,7 @@
 /** Members come and go: the production driver on a virtual clock, under a client that writes all the time. */
 import { afterEach, describe, expect, it } from 'vitest';
 import type { ClusterStatus } from '../../src/operator/api/operator.ts';
-import { clusterStatus } from '../../src/operator/view/status.ts';
+import { clusterStatus } from '../../src/operator/status/status.ts';
 import { MembershipCluster, startWriter, type Writer } from './membership-cluster.ts';
 
 let cluster: MembershipCluster;

@@ -4,7 +4,7 @@ import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { estimateText } from '../../src/operator/explain/entry.ts';
 import { createMetrics } from '../../src/operator/metrics/metrics.ts';
-import { clusterStatus } from '../../src/operator/view/status.ts';
+import { clusterStatus } from '../../src/operator/status/status.ts';
 import { timelines } from '../../src/planner/timeline.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
 import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { type Reach, ROUND_MS, SILENT_ROUNDS } from '../../src/detector/client-network.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { lengthOf, periodsOf } from '../../src/operator/explain/periods.ts';
-import { clusterStatus } from '../../src/operator/view/status.ts';
+import { clusterStatus } from '../../src/operator/status/status.ts';
 import { INTERCONNECTS } from '../tools/simulation/cluster.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
 import {

@@ -1,7 +1,7 @@
 /** The status of a group that `only` or `never` leaves one node. */
 import { expect, it, onTestFinished } from 'vitest';
 import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
-import { clusterStatus } from '../../src/operator/view/status.ts';
+import { clusterStatus } from '../../src/operator/status/status.ts';
 import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 import { groupNamed } from './a-group.ts';
 

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { DEFAULT_TIMEOUTS, deriveTimeouts, nextStep } from '../../src/cluster/timing.ts';
 import type { WantedSettings } from '../../src/cluster/wanted-settings.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
-import { OperatorView, type OperatorViewOptions } from '../../src/operator/view/operator-view.ts';
+import { OperatorView, type OperatorViewOptions } from '../../src/operator/orders/operator-view.ts';
 import { memberOf } from '../tools/simulation/cluster.ts';
 import { CONFIGURED } from './a-node.ts';
 import { MembershipCluster } from './membership-cluster.ts';

@@ -4,7 +4,7 @@ import type { ResourceDefinition } from '../../src/cluster/definition.ts';
 import { leave } from '../../src/daemon/leave.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { whyGroup } from '../../src/operator/explain/why.ts';
-import { clusterStatus } from '../../src/operator/view/status.ts';
+import { clusterStatus } from '../../src/operator/status/status.ts';
 import type { ResourceAgent } from '../../src/resources/agent.ts';
 import { whileProgressing } from '../../src/resources/programs/start-progress.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';

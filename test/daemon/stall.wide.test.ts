@@ -4,7 +4,7 @@ import type { GroupDefinition, VolumeDefinition } from '../../src/cluster/defini
 import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { whyGroup } from '../../src/operator/explain/why.ts';
-import { clusterStatus } from '../../src/operator/view/status.ts';
+import { clusterStatus } from '../../src/operator/status/status.ts';
 import { failed } from '../../src/resources/outcome.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
 import { usingVolume } from '../volume/a-volume.ts';

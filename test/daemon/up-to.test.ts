@@ -3,7 +3,7 @@ import { beforeEach, expect, it } from 'vitest';
 import type { Command } from '../../src/cluster/command.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { whyGroup } from '../../src/operator/explain/why.ts';
-import { clusterStatus } from '../../src/operator/view/status.ts';
+import { clusterStatus } from '../../src/operator/status/status.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
 import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 import { groupNamed } from './a-group.ts';

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { whyGroup } from '../../src/operator/explain/why.ts';
-import { clusterStatus } from '../../src/operator/view/status.ts';
+import { clusterStatus } from '../../src/operator/status/status.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
 import {
   ScenarioCluster,

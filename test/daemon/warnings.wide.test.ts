@@ -1,7 +1,7 @@
 /** A node on which the service will probably not work, in a whole cluster on a virtual clock. */
 import { expect, it, onTestFinished } from 'vitest';
 import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
-import { clusterStatus } from '../../src/operator/view/status.ts';
+import { clusterStatus } from '../../src/operator/status/status.ts';
 import { STEADY_MS } from '../../src/planner/steadiness.ts';
 import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 import { groupNamed } from './a-group.ts';

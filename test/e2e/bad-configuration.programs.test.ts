@@ -6,8 +6,8 @@
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { EXIT } from '../../src/cli/exit-codes.ts';
 import type { ProblemCode } from '../../src/lib/problems.ts';
-import { EXIT } from '../../src/operator/cli/exit-codes.ts';
 import type { EmbeddedCluster } from '../tools/demo/embedded-cluster.ts';
 import { changed } from './support/spoiled.ts';
 import { refused } from './support/start-attempt.ts';

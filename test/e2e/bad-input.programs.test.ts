@@ -6,13 +6,13 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { EXIT } from '../../src/cli/exit-codes.ts';
 import { VIRTUAL_MACHINE_TIMEOUTS } from '../../src/cluster/timing.ts';
 import { problem } from '../../src/lib/error.ts';
 import { PROBLEMS, type ProblemCode } from '../../src/lib/problems.ts';
 import { parseAddress } from '../../src/mesh/address.ts';
 import { loadOrCreateIdentity } from '../../src/mesh/identity.ts';
 import { Endpoint } from '../../src/mesh/libp2p/endpoint.ts';
-import { EXIT } from '../../src/operator/cli/exit-codes.ts';
 import { ask } from '../operator/server/unix-client.ts';
 import type { EmbeddedCluster } from '../tools/demo/embedded-cluster.ts';
 import { GROUP, NODES } from '../tools/demo/embedded-config.ts';

@@ -20,10 +20,10 @@ import {
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { EXIT } from '../../src/cli/exit-codes.ts';
 import { noteFirstStart } from '../../src/daemon/raft/io/first-start.ts';
 import { RESERVE_BYTES } from '../../src/daemon/raft/io/log-reserve.ts';
 import type { ProblemCode } from '../../src/lib/problems.ts';
-import { EXIT } from '../../src/operator/cli/exit-codes.ts';
 import { type EmbeddedCluster, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
 import { marked } from '../tools/demo/processes.ts';
 import { until } from '../tools/lab/kernel/index.ts';

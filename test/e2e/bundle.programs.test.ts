@@ -7,7 +7,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { bundle } from '../../config/package/bundle.ts';
-import { EXIT } from '../../src/operator/cli/exit-codes.ts';
+import { EXIT } from '../../src/cli/exit-codes.ts';
 import { type EmbeddedCluster, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
 import { NODES } from '../tools/demo/embedded-config.ts';
 import { marked } from '../tools/demo/processes.ts';

@@ -13,7 +13,7 @@ import { LIMIT_MS, workspace } from './support/workspace.ts';
 const STOP_AT_FIRST_IMPORT = `import { registerHooks } from 'node:module';
 registerHooks({
   resolve(specifier, context, next) {
-    if (specifier === './operator/cli/main.ts') process.kill(process.pid, 'SIGTERM');
+    if (specifier === './cli/main.ts') process.kill(process.pid, 'SIGTERM');
     return next(specifier, context);
   },
 });`;

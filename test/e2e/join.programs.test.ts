@@ -7,6 +7,7 @@
 import { rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { EXIT } from '../../src/cli/exit-codes.ts';
 import { VIRTUAL_MACHINE_TIMEOUTS } from '../../src/cluster/timing.ts';
 import { isProblemCode } from '../../src/lib/error.ts';
 import { PROBLEMS } from '../../src/lib/problems.ts';
@@ -19,7 +20,6 @@ import type { StreamKind } from '../../src/mesh/libp2p/link.ts';
 import { encodeHello } from '../../src/mesh/wire/hello.ts';
 import { bearerOf, readToken } from '../../src/mesh/wire/join-token.ts';
 import type { InvitationStatus, InviteAnswer } from '../../src/operator/api/operator.ts';
-import { EXIT } from '../../src/operator/cli/exit-codes.ts';
 import type { EmbeddedCluster } from '../tools/demo/embedded-cluster.ts';
 import { GROUP, INTERCONNECTS, NODES } from '../tools/demo/embedded-config.ts';
 import {

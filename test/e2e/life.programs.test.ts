@@ -5,6 +5,7 @@
  */
 import { spawn } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { EXIT } from '../../src/cli/exit-codes.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
 import type {
   Answer,
@@ -12,7 +13,6 @@ import type {
   MoveAnswer,
   Timeline,
 } from '../../src/operator/api/operator.ts';
-import { EXIT } from '../../src/operator/cli/exit-codes.ts';
 import { isAlive, isFrozen } from '../linux/support/alive.ts';
 import { ask } from '../operator/server/unix-client.ts';
 import { type EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';

@@ -4,6 +4,7 @@
  * chapter leaves its cluster to the next.
  */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { EXIT } from '../../src/cli/exit-codes.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
 import type {
   Answer,
@@ -11,7 +12,6 @@ import type {
   MemberStatus,
   RoleAnswer,
 } from '../../src/operator/api/operator.ts';
-import { EXIT } from '../../src/operator/cli/exit-codes.ts';
 import { type EmbeddedCluster, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
 import { NODES, PATIENT_TIMEOUTS } from '../tools/demo/embedded-config.ts';
 import type { Load } from '../tools/lab/clients.ts';

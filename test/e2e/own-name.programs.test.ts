@@ -2,9 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { EXIT } from '../../src/cli/exit-codes.ts';
 import { run } from '../../src/linux/process/run.ts';
-import { EXIT } from '../../src/operator/cli/exit-codes.ts';
-import { LAUNCHER } from '../operator/cli/holdfast.ts';
+import { LAUNCHER } from '../cli/holdfast.ts';
 import type { EmbeddedCluster } from '../tools/demo/embedded-cluster.ts';
 import { until } from '../tools/until.ts';
 import { changed } from './support/spoiled.ts';

@@ -19,7 +19,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { packageVersion, root as repository } from '../../config/package/bundle.ts';
 import { buildDeb } from '../../config/package/deb.ts';
 import { INSTALLED } from '../../config/package/native.ts';
-import { LONG_HELP } from '../../src/operator/cli/help.ts';
+import { LONG_HELP } from '../../src/cli/help.ts';
 import { requireKernel } from '../linux/support/kernel.ts';
 import { NotifySocket } from '../linux/support/notify-socket.ts';
 import { type EmbeddedCluster, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';

@@ -6,6 +6,8 @@
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { EXIT } from '../../src/cli/exit-codes.ts';
+import { EPOCH_MARGIN } from '../../src/cli/setup/epoch-jump.ts';
 import { uniqueNameOf } from '../../src/cluster/identity.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
 import { survey } from '../../src/daemon/raft/io/recovery.ts';
@@ -13,8 +15,6 @@ import { parseEmulated } from '../../src/fencing/devices/emulated/address.ts';
 import { EmulatedDevice } from '../../src/fencing/devices/emulated/client.ts';
 import { clusterTag, packKey } from '../../src/fencing/protocol/key.ts';
 import type { InviteAnswer } from '../../src/operator/api/operator.ts';
-import { EPOCH_MARGIN } from '../../src/operator/cli/epoch-jump.ts';
-import { EXIT } from '../../src/operator/cli/exit-codes.ts';
 import type { EmbeddedCluster } from '../tools/demo/embedded-cluster.ts';
 import { GROUP, NODES } from '../tools/demo/embedded-config.ts';
 import {

@@ -1,7 +1,7 @@
 /** Real daemons end, crash and come back while clients write. The application stays the same process. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { EXIT } from '../../src/operator/cli/exit-codes.ts';
+import { EXIT } from '../../src/cli/exit-codes.ts';
 import { type EmbeddedCluster, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
 import { NODES, PATIENT_TIMEOUTS } from '../tools/demo/embedded-config.ts';
 import { marked, signalAll } from '../tools/demo/processes.ts';

@@ -7,10 +7,10 @@ import { existsSync, mkdtempSync, readFileSync, statSync, writeFileSync } from '
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { EPOCH_MARGIN } from '../../src/cli/setup/epoch-jump.ts';
 import { parseEmulated } from '../../src/fencing/devices/emulated/address.ts';
 import { EmulatedDevice } from '../../src/fencing/devices/emulated/client.ts';
 import { type KeyParts, unpackKey } from '../../src/fencing/protocol/key.ts';
-import { EPOCH_MARGIN } from '../../src/operator/cli/epoch-jump.ts';
 import { EmbeddedCluster, HOLDFAST } from '../tools/demo/embedded-cluster.ts';
 import { GROUP, NODES } from '../tools/demo/embedded-config.ts';
 import { dataFrom, holdfast, LIMIT_MS, on, problemIn } from './support/workspace.ts';

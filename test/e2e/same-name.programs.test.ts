@@ -7,7 +7,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { stringify } from 'yaml';
-import { EPOCH_MARGIN } from '../../src/operator/cli/epoch-jump.ts';
+import { EPOCH_MARGIN } from '../../src/cli/setup/epoch-jump.ts';
 import { type EmbeddedCluster, HOLDFAST } from '../tools/demo/embedded-cluster.ts';
 import { GROUP } from '../tools/demo/embedded-config.ts';
 import { layPrevious } from './support/releases.ts';

@@ -8,8 +8,8 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { EXIT } from '../../src/cli/exit-codes.ts';
 import type { ClusterStatus } from '../../src/operator/api/operator.ts';
-import { EXIT } from '../../src/operator/cli/exit-codes.ts';
 import { ask } from '../operator/server/unix-client.ts';
 import { PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
 import { freeEndpoints } from '../tools/demo/loopback.ts';

@@ -6,9 +6,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { EXIT } from '../../src/cli/exit-codes.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
 import type { Answer } from '../../src/operator/api/operator.ts';
-import { EXIT } from '../../src/operator/cli/exit-codes.ts';
 import { type EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
 import { GROUP, NODES, PATIENT_TIMEOUTS } from '../tools/demo/embedded-config.ts';
 import type { Load } from '../tools/lab/clients.ts';

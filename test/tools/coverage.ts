@@ -49,7 +49,7 @@ const { status } = spawnSync(
     '--coverage',
     '--coverage.reportOnFailure',
     '--coverage.include=src/**/*.ts',
-    '--coverage.exclude=src/operator/dashboard/page/**',
+    '--coverage.exclude=src/dashboard/page/**',
     '--coverage.reporter=json-summary',
     '--coverage.reporter=html',
     ...process.argv.slice(2),

@@ -1,10 +1,10 @@
 /** `npm run generate`: writes the editor schema, the references, `openapi.json` and the table of claims. */
 import { writeFileSync } from 'node:fs';
+import { problemTable } from '../../src/cli/inspect/problems.ts';
 import { configJsonSchema } from '../../src/config/json-schema.ts';
 import { isParameter } from '../../src/config/resources.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { writtenDuration } from '../../src/lib/duration.ts';
-import { problemTable } from '../../src/operator/cli/problems.ts';
 import { MANIFESTS } from '../../src/resources/manifests.ts';
 import {
   commandsPage,

@@ -1,11 +1,11 @@
 /** Makes the manual's references from the real commands, configuration schema, metrics and routes. */
 import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
+import { ENVIRONMENT, EXIT_STATUSES } from '../../src/cli/help.ts';
+import { createProgram } from '../../src/cli/program.ts';
 import { configJsonSchema } from '../../src/config/json-schema.ts';
 import { isParameter } from '../../src/config/resources.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
-import { ENVIRONMENT, EXIT_STATUSES } from '../../src/operator/cli/help.ts';
-import { createProgram } from '../../src/operator/cli/program.ts';
 import { createMetrics } from '../../src/operator/metrics/metrics.ts';
 import { openApiDocument } from '../../src/operator/server/openapi.ts';
 import { QUORATE } from '../operator/server/fake-daemon.ts';

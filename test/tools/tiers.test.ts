@@ -10,7 +10,7 @@ describe('the name of a file', () => {
     ['test/raft/log.property.test.ts', 'fast'],
     ['test/long/core.test.ts', 'fast'],
     ['test/planner/planner.property.wide.test.ts', 'wide'],
-    ['test/operator/cli/backup.programs.test.ts', 'programs'],
+    ['test/cli/setup/backup.programs.test.ts', 'programs'],
     ['test/tools/lab/cases/cases.core.test.ts', 'core'],
     ['test/tools/lab/full-disk.long.test.ts', 'long'],
     ['test/e2e/packages.release.test.ts', 'release'],

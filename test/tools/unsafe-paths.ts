@@ -12,7 +12,7 @@ type Source = { readonly path: string; readonly text: string };
 const PROVIDERS = /^src\/linux\/(files|descriptors|host\/(path-walk|trusted-path))\.ts$/;
 /** They only tell an operator about commands. */
 const ADVICE =
-  /^src\/(lib\/problems\.ts|operator\/(cli\/(doctor\/|guesses|recipes)|dashboard\/page\/))/;
+  /^src\/(lib\/problems\.ts|cli\/(doctor\/|guesses|groups\/recipes)|dashboard\/page\/)/;
 /** Their `setup` runs each command as the service's user, unless they ask for `asRoot`. */
 const WITH_OWN_USER = /^src\/resources\/services\/(postgresql|mariadb|mysql|mysql-family|redis)\//;
 
@@ -42,7 +42,7 @@ export const PATH_EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, nu
     'linux/process/cgroup.ts': 8,
     'linux/process/task-limits.ts': 1,
     'mirror/kernel/kernel-mirror.ts': 6,
-    'operator/cli/doctor/machine.ts': 1,
+    'cli/doctor/machine.ts': 1,
     'resources/programs/nfs-export/agent.ts': 2,
   },
   "The path is an entry of root's own directory in /run or /var/cache.": {
@@ -103,17 +103,17 @@ export const PATH_EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, nu
       'linux/process/program-log.ts': 11,
       'linux/process/read-output.ts': 1,
       'mesh/identity.ts': 6,
-      'operator/cli/doctor/data-directory.ts': 2,
-      'operator/cli/new-node.ts': 3,
-      'operator/cli/old-node.ts': 6,
-      'operator/dashboard/assets.ts': 1,
-      'operator/dashboard/settings.ts': 3,
+      'cli/doctor/data-directory.ts': 2,
+      'cli/setup/new-node.ts': 3,
+      'cli/setup/old-node.ts': 6,
+      'dashboard/assets.ts': 1,
+      'dashboard/settings.ts': 3,
       'operator/server/socket.ts': 4,
       'resources/programs/steps/agent.ts': 6,
     },
   "The files lie in a new directory of mode 0700, or are the node's own.": {
-    'operator/cli/report.ts': 10,
-    'operator/dashboard/certificate.ts': 9,
+    'cli/debug/report.ts': 10,
+    'dashboard/certificate.ts': 9,
   },
   'The open takes only a directory, and makes no name in it.': {
     'linux/disk/bare-directory.ts': 1,
@@ -125,8 +125,8 @@ export const PATH_EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, nu
   },
   'The operator names this input, and it is only read.': {
     'config/source.ts': 1,
-    'operator/cli/import.ts': 1,
-    'operator/cli/plan.ts': 1,
+    'cli/groups/import.ts': 1,
+    'cli/inspect/plan.ts': 1,
   },
 };
 

@@ -8,6 +8,7 @@ import { failureText } from '../../cluster/apply-edits.ts';
 import { exceptFor } from '../../cluster/rollback.ts';
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { durationText } from '../../lib/duration.ts';
+import { conditionText, votesOf } from '../api/alerts.ts';
 import type {
   ClusterStatus,
   Explanation,
@@ -15,7 +16,6 @@ import type {
   MemberStatus,
   Sentence,
 } from '../api/operator.ts';
-import { conditionText, votesOf } from '../api/verdict.ts';
 import {
   inParentheses,
   isSwitchover,

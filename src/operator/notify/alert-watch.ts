@@ -1,6 +1,6 @@
 /**
  * Decides when an alert of `holdfast status` is told, and when its end is told. It knows no single alert, so each
- * new alert of `operator/api/verdict.ts` notifies by itself.
+ * new alert of `operator/api/alerts.ts` notifies by itself.
  *
  * - An alert must last before it is told. The time adds up across short gaps, so a flapping alert is told too.
  * - Every node watches, but only one tells: the leader, or the first of the nodes without a majority.

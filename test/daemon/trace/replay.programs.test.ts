@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { holdfast } from '../../operator/cli/holdfast.ts';
+import { holdfast } from '../../cli/holdfast.ts';
 import { HOOK } from '../../tools/mutants/call.ts';
 import { suiteScratch } from '../../tools/scratch.ts';
 import { anIncident } from './a-trace.ts';

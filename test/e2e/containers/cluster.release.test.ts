@@ -4,12 +4,12 @@
  * and left by one. Each chapter leaves a whole cluster to the next; the last one counts.
  */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { EXIT } from '../../../src/cli/exit-codes.ts';
 import type {
   ClusterStatus,
   GroupStatus,
   InviteAnswer,
 } from '../../../src/operator/api/operator.ts';
-import { EXIT } from '../../../src/operator/cli/exit-codes.ts';
 import type { Load } from '../../tools/lab/clients.ts';
 import { ContainerCluster, PATIENCE_MS } from './support/container-cluster.ts';
 import { FOUNDERS, GROUP } from './support/layout.ts';

@@ -6,7 +6,7 @@ import type {
   MemberStatus,
   MirrorStatus,
 } from '../../../src/operator/api/operator.ts';
-import { aDashboard, GRAFANA, PASSWORD } from '../../operator/dashboard/a-dashboard.ts';
+import { aDashboard, GRAFANA, PASSWORD } from '../../dashboard/a-dashboard.ts';
 import { INQUORATE, QUORATE, SHARED, withVerdict } from '../../operator/server/fake-daemon.ts';
 import { LIMIT_MS } from '../support/workspace.ts';
 import { launch, misfitsOf, picture, signIn, violationsOf, WIDTHS } from './browser.ts';

@@ -8,7 +8,7 @@ import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { EXIT } from '../../../src/operator/cli/exit-codes.ts';
+import { EXIT } from '../../../src/cli/exit-codes.ts';
 import { type EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../../tools/demo/embedded-cluster.ts';
 import { GROUP } from '../../tools/demo/embedded-config.ts';
 import { calmOf } from '../support/calm.ts';

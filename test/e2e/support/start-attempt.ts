@@ -5,10 +5,10 @@
  */
 import { existsSync, lstatSync } from 'node:fs';
 import { expect } from 'vitest';
+import { type ExitCode, startExitCodeOf } from '../../../src/cli/exit-codes.ts';
 import type { Fault } from '../../../src/config/fault.ts';
 import { HoldfastError, problem } from '../../../src/lib/error.ts';
 import { PROBLEMS, type ProblemCode } from '../../../src/lib/problems.ts';
-import { type ExitCode, startExitCodeOf } from '../../../src/operator/cli/exit-codes.ts';
 import type { EmbeddedCluster } from '../../tools/demo/embedded-cluster.ts';
 import { marked } from '../../tools/demo/processes.ts';
 import { printOf } from './directory-print.ts';

@@ -1,7 +1,7 @@
 /** A group whose route cannot be repaired runs, but no client reaches it. */
 import { expect, it } from 'vitest';
+import { verdictOf } from '../../../src/operator/api/alerts.ts';
 import type { GroupStatus } from '../../../src/operator/api/operator.ts';
-import { verdictOf } from '../../../src/operator/api/verdict.ts';
 import { QUORATE } from '../server/fake-daemon.ts';
 
 function alertsWith(condition: Partial<GroupStatus['resources'][number]>) {

@@ -2,8 +2,8 @@
 import { expect, it } from 'vitest';
 import type { HistoryEntry } from '../../../src/cluster/state.ts';
 import { STOPPED_GRACEFULLY } from '../../../src/lib/give-back.ts';
+import { verdictOf } from '../../../src/operator/api/alerts.ts';
 import type { GroupStatus } from '../../../src/operator/api/operator.ts';
-import { verdictOf } from '../../../src/operator/api/verdict.ts';
 import { entryText } from '../../../src/operator/explain/entry.ts';
 import { whyGroup } from '../../../src/operator/explain/why.ts';
 import { pauseAdvice } from '../../../src/operator/explain/why-timeouts.ts';

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { checkPulse } from '../../../src/cli/doctor/doctor.ts';
+import { terminalOf } from '../../../src/cli/render/terminal.ts';
+import { renderWhy } from '../../../src/cli/render/why.ts';
 import type { HistoryEntry } from '../../../src/cluster/state.ts';
 import { firstTiming } from '../../../src/cluster/timing.ts';
 import type { Explanation, GroupStatus } from '../../../src/operator/api/operator.ts';
-import { checkPulse } from '../../../src/operator/cli/doctor/doctor.ts';
-import { renderWhy } from '../../../src/operator/cli/render-why.ts';
-import { terminalOf } from '../../../src/operator/cli/terminal.ts';
 import { whyGroup, whyNode } from '../../../src/operator/explain/why.ts';
 import { whyTimeouts } from '../../../src/operator/explain/why-timeouts.ts';
 import { INQUORATE, QUORATE } from '../server/fake-daemon.ts';

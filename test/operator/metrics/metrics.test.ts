@@ -3,7 +3,7 @@ import { describe, expect, it, vi } from 'vitest';
 import type { HistoryEntry } from '../../../src/cluster/state.ts';
 import type { ClusterStatus, GroupStatus } from '../../../src/operator/api/operator.ts';
 import { createMetrics, type Metrics } from '../../../src/operator/metrics/metrics.ts';
-import { observe } from '../../../src/operator/view/observe.ts';
+import { observe } from '../../../src/operator/status/observe.ts';
 import { founded } from '../../cluster/a-cluster.ts';
 import { applied } from '../../daemon/a-node.ts';
 import { silentLogger } from '../../linux/logger/silent-logger.ts';

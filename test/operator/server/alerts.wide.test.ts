@@ -18,7 +18,7 @@ import {
 } from '../../../src/operator/notify/alert-watch.ts';
 import type { Notification, Severity } from '../../../src/operator/notify/notification.ts';
 import { Notifier, PAST_MS } from '../../../src/operator/notify/notifier.ts';
-import { clusterStatus } from '../../../src/operator/view/status.ts';
+import { clusterStatus } from '../../../src/operator/status/status.ts';
 import { ScenarioCluster } from '../../tools/simulation/scenario-cluster.ts';
 import { VirtualClock } from '../../tools/simulation/virtual-clock.ts';
 import { INQUORATE, QUORATE, SHARED, withVerdict } from './fake-daemon.ts';

@@ -14,11 +14,12 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { listenForEvidence } from '../../../src/daemon/lease/io/evidence-listener.ts';
 import { parseAddress } from '../../../src/mesh/address.ts';
 import { MetricsServer } from '../../../src/operator/metrics/metrics-server.ts';
-import { createOperatorServer, MAX_CONNECTIONS } from '../../../src/operator/server/server.ts';
 import {
   OperatorView,
   type OperatorViewOptions,
-} from '../../../src/operator/view/operator-view.ts';
+} from '../../../src/operator/orders/operator-view.ts';
+import { createOperatorServer, MAX_CONNECTIONS } from '../../../src/operator/server/server.ts';
+import { aDashboard } from '../../dashboard/a-dashboard.ts';
 import { silentLogger } from '../../linux/logger/silent-logger.ts';
 import { NAMES } from '../../mesh/support/cluster.ts';
 import { freePorts } from '../../mesh/support/free-ports.ts';
@@ -26,7 +27,6 @@ import { Libp2pCluster } from '../../mesh/support/libp2p-cluster.ts';
 import { scratch } from '../../tools/scratch.ts';
 import { ScenarioCluster } from '../../tools/simulation/scenario-cluster.ts';
 import { until } from '../../tools/until.ts';
-import { aDashboard } from '../dashboard/a-dashboard.ts';
 import { FakeDaemon } from './fake-daemon.ts';
 import { sendBytes } from './unix-client.ts';
 

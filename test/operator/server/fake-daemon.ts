@@ -6,6 +6,7 @@
 import { firstTiming } from '../../../src/cluster/timing.ts';
 import { changesFor } from '../../../src/cluster/wanted.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
+import { verdictOf } from '../../../src/operator/api/alerts.ts';
 import type {
   Answer,
   ClusterEvent,
@@ -17,7 +18,6 @@ import type {
   Timeline,
   VolumeStatus,
 } from '../../../src/operator/api/operator.ts';
-import { verdictOf } from '../../../src/operator/api/verdict.ts';
 import type { ClusterSnapshot } from '../../../src/operator/what-if/what-if.ts';
 import { serving } from '../../cluster/a-cluster.ts';
 import { alive, Leader, runs, TIMEOUTS } from '../../planner/a-plan.ts';

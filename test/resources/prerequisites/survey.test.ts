@@ -1,9 +1,9 @@
 /** What a machine lacks, and whether that is certain. */
 import { describe, expect, it } from 'vitest';
+import { examinePrerequisites } from '../../../src/cli/doctor/prerequisites.ts';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { DEFAULT_POLICY } from '../../../src/cluster/policy.ts';
 import { FirewallRules } from '../../../src/linux/network/firewall-rules.ts';
-import { examinePrerequisites } from '../../../src/operator/cli/doctor/prerequisites.ts';
 import type { HostFacts } from '../../../src/resources/prerequisites/host-facts.ts';
 import { resourcesBeside, survey } from '../../../src/resources/prerequisites/survey.ts';
 import { aVolume, usingVolume } from '../../volume/a-volume.ts';

@@ -1,5 +1,5 @@
 /** `try-mac.ts DEVICE [HOST:PORT]` prints how `doctor` judges a group with a virtual MAC on that device. */
-import { checkVirtualMac, trialOn } from '../../../src/operator/cli/doctor/virtual-mac.ts';
+import { checkVirtualMac, trialOn } from '../../../src/cli/doctor/virtual-mac.ts';
 
 const [device = '', ...members] = process.argv.slice(2);
 const trial = await trialOn(

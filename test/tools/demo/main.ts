@@ -4,10 +4,10 @@
  */
 
 import { parseArgs } from 'node:util';
+import { renderTimeline } from '../../../src/cli/render/chart.ts';
+import { terminalOf } from '../../../src/cli/render/terminal.ts';
 import { DEFAULT_TIMEOUTS } from '../../../src/cluster/timing.ts';
 import { messageOf } from '../../../src/lib/error.ts';
-import { renderTimeline } from '../../../src/operator/cli/chart.ts';
-import { terminalOf } from '../../../src/operator/cli/terminal.ts';
 import { LabError } from '../lab/kernel/index.ts';
 import { GUEST_TIMEOUTS } from '../lab/lab-config.ts';
 import { PackagesMissing } from '../sandbox/packages.ts';

@@ -3,9 +3,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import type { Findings } from '../../../src/cli/doctor/finding.ts';
 import { VIRTUAL_MACHINE_TIMEOUTS } from '../../../src/cluster/timing.ts';
 import type { VolumeStatus } from '../../../src/operator/api/operator.ts';
-import type { Findings } from '../../../src/operator/cli/doctor/finding.ts';
 import { GFS2 } from '../sandbox/needs.ts';
 import { provide } from '../sandbox/packages.ts';
 import { FailoverLab } from './failover-lab.ts';

@@ -2,7 +2,7 @@
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { changesFor } from '../../../src/cluster/wanted.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
-import { groupsThatAreDown } from '../../../src/operator/view/status.ts';
+import { groupsThatAreDown } from '../../../src/operator/status/status.ts';
 import { setMode } from '../simulation/faults/operators.ts';
 import type { Trouble } from './agents.ts';
 import { COMEBACK_MS, type LoneOwner } from './lone-owner.ts';

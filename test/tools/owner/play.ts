@@ -4,7 +4,7 @@ import { optionalIn } from '../../../src/cluster/critical.ts';
 import type { Output } from '../../../src/daemon/effects.ts';
 import type { NodeEvent } from '../../../src/daemon/events.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
-import { clusterStatus } from '../../../src/operator/view/status.ts';
+import { clusterStatus } from '../../../src/operator/status/status.ts';
 import type { Violation } from '../simulation/cluster.ts';
 import { declareRepaired, setMode } from '../simulation/faults/operators.ts';
 import { fewestStrikes } from '../simulation/shrink.ts';

@@ -4,7 +4,7 @@ import { criticalIn } from '../../../src/cluster/critical.ts';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { withNeeds } from '../../../src/cluster/dependencies.ts';
 import { isEqual } from '../../../src/lib/equal.ts';
-import { clusterStatus } from '../../../src/operator/view/status.ts';
+import { clusterStatus } from '../../../src/operator/status/status.ts';
 import { classOf } from '../../../src/resources/manifests.ts';
 import type { LoneOwner } from './lone-owner.ts';
 import { cannotStart, cannotStop, keyOf, type Resources } from './resources.ts';

@@ -1,7 +1,8 @@
 /** Serves the dashboard from this process, as `holdfast dashboard` does. */
-import { Client, operatorName } from '../../../src/operator/cli/client.ts';
-import { LinkEntrance } from '../../../src/operator/dashboard/entrance.ts';
-import { Dashboard } from '../../../src/operator/dashboard/server.ts';
+
+import { LinkEntrance } from '../../../src/dashboard/entrance.ts';
+import { Dashboard } from '../../../src/dashboard/server.ts';
+import { Client, operatorName } from '../../../src/operator/api/client.ts';
 
 /** Listens on a free port of 127.0.0.1. The link works in one browser. */
 export async function serveDashboard(socketPath: string) {

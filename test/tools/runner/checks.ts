@@ -9,7 +9,7 @@ const TSC = [bin('tsc'), '--noEmit', '--singleThreaded'];
 
 export const CHECKS: Readonly<Record<string, readonly string[]>> = {
   types: TSC,
-  "the dashboard's types": [...TSC, '-p', 'src/operator/dashboard/page'],
+  "the dashboard's types": [...TSC, '-p', 'src/dashboard/page'],
   lint: [bin('biome'), 'check', '--error-on-warnings', '.'],
   'unused code': [bin('knip'), '--production'],
 };

@@ -7,7 +7,7 @@ import { groupOf } from '../../../src/cluster/queries.ts';
 import { changesFor } from '../../../src/cluster/wanted.ts';
 import { checkNextStart } from '../../../src/daemon/questions/next-start.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
-import { clusterStatus } from '../../../src/operator/view/status.ts';
+import { clusterStatus } from '../../../src/operator/status/status.ts';
 import { groupNamed } from '../../daemon/a-group.ts';
 import { expectGuaranteesKept, startChecked } from './expect-promises.ts';
 import { ScenarioCluster } from './scenario-cluster.ts';

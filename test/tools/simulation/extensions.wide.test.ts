@@ -2,7 +2,7 @@
 import { beforeEach, expect, it, vi } from 'vitest';
 import { extensionOf } from '../../../src/cluster/queries.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
-import { clusterStatus } from '../../../src/operator/view/status.ts';
+import { clusterStatus } from '../../../src/operator/status/status.ts';
 import { AFTER_THAW_MS } from './checkers/visible.ts';
 import { Cluster } from './cluster.ts';
 import { startChecked } from './expect-promises.ts';

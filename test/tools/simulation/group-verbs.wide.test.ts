@@ -1,7 +1,7 @@
 /** `start`, `stop`, `restart` and `delete` in a whole cluster. The checkers watch each scenario. */
 import { beforeEach, expect, it } from 'vitest';
 import { assertDefined } from '../../../src/lib/assert.ts';
-import type { OperatorView } from '../../../src/operator/view/operator-view.ts';
+import type { OperatorView } from '../../../src/operator/orders/operator-view.ts';
 import { Cluster } from './cluster.ts';
 import { startChecked } from './expect-promises.ts';
 import { operatorOn } from './faults/group-verbs.ts';

@@ -1,6 +1,6 @@
 /** Slow is not dead. `lasting-trouble.wide.test.ts` has trouble that lasts, and `seeds.suite.ts` more seeds. */
 import { describe, expect, it } from 'vitest';
-import { clusterStatus } from '../../../src/operator/view/status.ts';
+import { clusterStatus } from '../../../src/operator/status/status.ts';
 import { Cluster } from './cluster.ts';
 import { expectGuaranteesKept, startChecked } from './expect-promises.ts';
 import { faultNamed } from './faults.ts';

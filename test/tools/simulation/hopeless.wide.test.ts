@@ -2,7 +2,7 @@
 import './engine.ts';
 import { afterEach, describe, expect, it } from 'vitest';
 import { assertDefined } from '../../../src/lib/assert.ts';
-import { clusterStatus } from '../../../src/operator/view/status.ts';
+import { clusterStatus } from '../../../src/operator/status/status.ts';
 import { healthy } from './agents.ts';
 import { Cluster } from './cluster.ts';
 import { declareRepaired } from './faults/operators.ts';

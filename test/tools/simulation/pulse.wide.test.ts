@@ -2,7 +2,7 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { whyGroup, whyNode } from '../../../src/operator/explain/why.ts';
 import { createMetrics } from '../../../src/operator/metrics/metrics.ts';
-import { clusterStatus } from '../../../src/operator/view/status.ts';
+import { clusterStatus } from '../../../src/operator/status/status.ts';
 import { expectGuaranteesKept } from './expect-promises.ts';
 import { ObservedMesh } from './observed-mesh.ts';
 import { ScenarioCluster } from './scenario-cluster.ts';

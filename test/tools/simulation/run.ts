@@ -8,7 +8,7 @@ import { volumeOf } from '../../../src/cluster/volume-queries.ts';
 import { setVolumeMode } from './faults/volumes.ts';
 import './engine.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
-import { clusterStatus } from '../../../src/operator/view/status.ts';
+import { clusterStatus } from '../../../src/operator/status/status.ts';
 import { whatIf } from '../../../src/operator/what-if/what-if.ts';
 import { LONGEST_PAUSE_MS } from '../../../src/owner/retry.ts';
 import { healthy } from './agents.ts';

@@ -1,11 +1,11 @@
 /** The data of a service vanish or are replaced, its first start is cut short, or nodes do not fit its data. */
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { renderStatus } from '../../../src/cli/render/status.ts';
+import { terminalOf } from '../../../src/cli/render/terminal.ts';
 import type { Command } from '../../../src/cluster/command.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
-import { renderStatus } from '../../../src/operator/cli/render-status.ts';
-import { terminalOf } from '../../../src/operator/cli/terminal.ts';
 import { whyGroup } from '../../../src/operator/explain/why.ts';
-import { clusterStatus } from '../../../src/operator/view/status.ts';
+import { clusterStatus } from '../../../src/operator/status/status.ts';
 import { Cluster } from './cluster.ts';
 import { expectGuaranteesKept, startChecked } from './expect-promises.ts';
 import { ask } from './faults/operators.ts';

@@ -1,7 +1,7 @@
 /** A target ignores the preempts of the holder, and an old key arrives. */
 import { expect, it } from 'vitest';
 import { assertDefined } from '../../../src/lib/assert.ts';
-import { clusterStatus } from '../../../src/operator/view/status.ts';
+import { clusterStatus } from '../../../src/operator/status/status.ts';
 import { Cluster } from './cluster.ts';
 import { scenarioScript } from './scenarios.ts';
 

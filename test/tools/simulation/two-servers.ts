@@ -1,7 +1,7 @@
 /** Two servers and a witness on the virtual clock, for tests that strike one fault at a time. */
 import { expect, onTestFinished } from 'vitest';
 import { assertDefined } from '../../../src/lib/assert.ts';
-import { clusterStatus } from '../../../src/operator/view/status.ts';
+import { clusterStatus } from '../../../src/operator/status/status.ts';
 import { Cluster } from './cluster.ts';
 import { faultNamed } from './faults.ts';
 import type { Machine } from './machine.ts';

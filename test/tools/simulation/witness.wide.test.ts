@@ -5,7 +5,7 @@ import { rebootWaitsFor } from '../../../src/operator/api/reboot-wait.ts';
 import {
   OperatorView,
   type OperatorViewOptions,
-} from '../../../src/operator/view/operator-view.ts';
+} from '../../../src/operator/orders/operator-view.ts';
 import { strike as blow } from './directed.ts';
 import { expectGuaranteesKept } from './expect-promises.ts';
 import { ask, setRole } from './faults/operators.ts';

@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs';
 import { release } from 'node:os';
 import { beforeEach, expect, it, vi } from 'vitest';
+import { checkKernel } from '../../../src/cli/doctor/volumes.ts';
 import { writeFile } from '../../../src/linux/files.ts';
 import { run } from '../../../src/linux/process/run.ts';
-import { checkKernel } from '../../../src/operator/cli/doctor/volumes.ts';
 import { type Abandoned, leaveByForce } from '../../../src/volume/gfs2/abandon.ts';
 import { prepareKernel } from '../../../src/volume/gfs2/preflight.ts';
 import { aVolume } from '../a-volume.ts';

@@ -1,10 +1,10 @@
 /** The disk witness on faulty disks. `test/tools/lab/cases/two-servers.ts` runs the contract on a real target. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { testedAddress } from '../../../../src/cli/setup/witness.ts';
 import { DiskWitness } from '../../../../src/daemon/witness/io/disk/disk-witness.ts';
 import { KERNEL_DISKS } from '../../../../src/daemon/witness/io/disk/swap-path.ts';
 import { verifyWitnessDisk } from '../../../../src/daemon/witness/io/disk/verify.ts';
 import type { ScsiCommand, ScsiResult } from '../../../../src/linux/disk/sg-io.ts';
-import { testedAddress } from '../../../../src/operator/cli/witness.ts';
 import { checkWitnessStore } from '../../../tools/contract/witness-store.ts';
 
 const DISK = 'naa.60';

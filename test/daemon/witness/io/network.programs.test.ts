@@ -16,6 +16,7 @@ import { join } from 'node:path';
 import { text as allOf } from 'node:stream/consumers';
 import { generateKeyPair } from '@libp2p/crypto/keys';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { testedAddress } from '../../../../src/cli/setup/witness.ts';
 import {
   admit,
   NetworkWitness,
@@ -30,7 +31,6 @@ import {
 import { keysOf, openWitness } from '../../../../src/daemon/witness/io/open.ts';
 import { assertDefined } from '../../../../src/lib/assert.ts';
 import { type Identity, identityOf } from '../../../../src/mesh/identity.ts';
-import { testedAddress } from '../../../../src/operator/cli/witness.ts';
 import { checkWitnessStore } from '../../../tools/contract/witness-store.ts';
 import { VirtualClock } from '../../../tools/simulation/virtual-clock.ts';
 

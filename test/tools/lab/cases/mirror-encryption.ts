@@ -1,6 +1,6 @@
 /** What the interconnects show of a mirror's data: before an upgrade, behind a firewall, and with `encrypt: false`. */
 import { randomUUID } from 'node:crypto';
-import type { Findings } from '../../../../src/operator/cli/doctor/finding.ts';
+import type { Findings } from '../../../../src/cli/doctor/finding.ts';
 import { PREVIOUS_COMMIT } from '../../../e2e/support/releases.ts';
 import { exportKill } from '../faults/mirror.ts';
 import { move, restart } from '../faults/operator.ts';

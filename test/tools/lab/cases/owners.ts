@@ -1,6 +1,6 @@
 /** An owner fails, or loses its peers. */
 import { rmSync } from 'node:fs';
-import { holdfast } from '../../../operator/cli/holdfast.ts';
+import { holdfast } from '../../../cli/holdfast.ts';
 import { HOOK } from '../../mutants/call.ts';
 import { powerLoss } from '../faults/machine.ts';
 import { isolate, oneInterconnect } from '../faults/network.ts';

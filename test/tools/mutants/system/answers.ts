@@ -13,7 +13,7 @@ export const ANSWERS: readonly SystemMutant[] = [
   },
   {
     name: 'restart-counts-as-served',
-    file: 'src/operator/view/why-not-served.ts',
+    file: 'src/operator/status/why-not-served.ts',
     find: "line.event === 'repair' && line.epoch === epoch",
     replace: "line.event === 'repair' && line.epoch > epoch",
     breaks: 'P8: a group is not served while its application restarts',
@@ -22,7 +22,7 @@ export const ANSWERS: readonly SystemMutant[] = [
   },
   {
     name: 'phase-counts-as-served',
-    file: 'src/operator/view/status.ts',
+    file: 'src/operator/status/status.ts',
     find: "noQuorum === '' && isServed(facts, group)",
     replace: "group.phase === 'serving' || isServed(facts, group)",
     breaks: 'P8: the committed phase does not prove that a group is served',

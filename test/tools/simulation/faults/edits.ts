@@ -4,7 +4,7 @@
  */
 import type { ResourceDefinition } from '../../../../src/cluster/definition.ts';
 import { changesFor } from '../../../../src/cluster/wanted.ts';
-import { groupsThatAreDown } from '../../../../src/operator/view/status.ts';
+import { groupsThatAreDown } from '../../../../src/operator/status/status.ts';
 import type { Fault } from '../faults.ts';
 import type { Machine } from '../machine.ts';
 import { ask } from './operators.ts';

@@ -3,7 +3,7 @@ import { HoldfastError } from '../../../../src/lib/error.ts';
 import {
   OperatorView,
   type OperatorViewOptions,
-} from '../../../../src/operator/view/operator-view.ts';
+} from '../../../../src/operator/orders/operator-view.ts';
 import type { Fault } from '../faults.ts';
 import type { Machine } from '../machine.ts';
 import { setMode } from './operators.ts';

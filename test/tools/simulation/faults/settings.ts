@@ -1,6 +1,6 @@
 /** Operators change the times and the addresses, and replace machines. */
 import type { Timeouts } from '../../../../src/cluster/timing.ts';
-import { AdmissionServer } from '../../../../src/operator/view/admission-server.ts';
+import { AdmissionServer } from '../../../../src/operator/orders/admission-server.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Fault, Target } from '../faults.ts';
 import { networkFaults } from './networks.ts';

@@ -8,7 +8,7 @@ import { unmapUnusedCode } from '../../../../linux/host/unused-code.ts';
 import { WITNESS_OPTIONS } from './argv.ts';
 import { startWitness } from './server.ts';
 
-/** As `holdfast run` (operator/cli/exit-codes.ts). */
+/** As `holdfast run` (cli/exit-codes.ts). */
 const NOT_STARTED = 7;
 
 async function main(): Promise<void> {

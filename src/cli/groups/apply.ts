@@ -1,0 +1,166 @@
+/** `holdfast apply` changes groups, volumes and the cluster's settings. It prints the changes before it makes them. */
+
+import { editText } from '../../cluster/edit.ts';
+import { isMirror, uncreatedMirrors } from '../../cluster/mirror.ts';
+import { checkGroupsFile, type WantedGroups } from '../../config/groups-file.ts';
+import { valueAt } from '../../config/shape.ts';
+import { readConfigText, Source } from '../../config/source.ts';
+import { changedValues } from '../../config/written.ts';
+import { hasCode } from '../../lib/error.ts';
+import { describeDisks, knownDisks, listDisks } from '../../linux/disk/known-disks.ts';
+import type { Answer, ApplyAnswer, MemberStatus } from '../../operator/api/operator.ts';
+import { type CommandContext, printResult, stateOf, usage } from '../command.ts';
+import { EXIT, type ExitCode } from '../exit-codes.ts';
+import { renderFaults } from '../render/faults.ts';
+import { paint, type Terminal } from '../render/terminal.ts';
+import { awaitResult, type WaitOptions } from './await-result.ts';
+import { type Goal, groupsFollowFile, groupsVanish, unlessRefused } from './goals.ts';
+import { waitFor } from './wait-for.ts';
+
+export type ApplyOptions = WaitOptions & {
+  readonly file?: string;
+  readonly rollback?: string;
+  readonly revision?: number;
+  readonly prune?: boolean;
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+  readonly cutOff?: boolean;
+};
+
+export async function apply(
+  context: CommandContext,
+  options: ApplyOptions,
+  { args: [stray] }: { readonly args: readonly string[] } = { args: [] },
+): Promise<ExitCode> {
+  if (stray !== undefined) throw usage(`name one file, with -f: \`holdfast apply -f ${stray}\``);
+  const { file, rollback, revision, cutOff, prune = false } = options;
+  if ((file === undefined) === (rollback === undefined)) {
+    throw usage('name a file with -f, or a group with --rollback');
+  }
+  if (rollback !== undefined) {
+    const path = `/v1/groups/${encodeURIComponent(rollback)}/rollback`;
+    return await make(
+      context,
+      path,
+      { revision: revision ?? null },
+      { groups: [rollback] },
+      options,
+    );
+  }
+  const wanted = await read(context, file ?? '');
+  if (wanted === null) return EXIT.configuration;
+  await warnOfMissingDisks(context, wanted);
+  const groups = wanted.groups.map(({ group }) => group);
+  const unready = await withUncreatedMirrors(context, wanted);
+  const body = { ...wanted, prune, cutOff };
+  return await make(context, '/v1/apply', body, { groups, unready }, options);
+}
+
+/** These groups cannot start before `holdfast mirror create`. */
+async function withUncreatedMirrors(context: CommandContext, { groups }: WantedGroups) {
+  if (!groups.some(({ resources }) => resources.some(isMirror))) return [];
+  const state = await stateOf(context);
+  return groups
+    .filter((definition) => uncreatedMirrors(state, definition).length > 0)
+    .map(({ group }) => group);
+}
+
+async function read(context: CommandContext, file: string): Promise<WantedGroups | null> {
+  const text = await readConfigText(file);
+  const { data } = await context.client.get<readonly MemberStatus[]>('/v1/members');
+  const nodes = data.map(({ node }) => node);
+  const namesTimeouts = valueAt(new Source(file, text).value, 'timeouts') !== undefined;
+  const state = namesTimeouts ? await stateOf(context) : null;
+  const { wanted, faults } = checkGroupsFile(file, text, nodes, state?.timing?.wanted);
+  if (context.json && wanted === null) context.printJson({ ok: false, faults });
+  else if (!context.json) context.print(renderFaults(context.terminal, faults));
+  return wanted;
+}
+
+/** Only warns, because a node that only votes needs no disk. */
+async function warnOfMissingDisks(context: CommandContext, { groups, volumes = [] }: WantedGroups) {
+  const here = (await listDisks()).flatMap(({ identity, otherIdentity }) => [
+    identity,
+    otherIdentity,
+  ]);
+  const named = [
+    ...groups.flatMap(({ group, resources }) =>
+      resources.map((resource) => ({
+        ...resource,
+        name: `group ${group}, resource ${resource.name}`,
+      })),
+    ),
+    ...volumes.map(({ volume, disk }) => ({ ...disk, name: `volume ${volume}` })),
+  ];
+  const lines = named.flatMap(({ name, parameters: { identity, ...others } }) => {
+    const namesDevice = Object.keys(others).some((key) => key.startsWith('device'));
+    if (typeof identity !== 'string' || namesDevice || here.includes(identity)) return [];
+    return `warning: ${name}: this machine has no disk ${identity}`;
+  });
+  if (lines.length > 0) context.progress([...lines, describeDisks(await knownDisks())].join('\n'));
+}
+
+/** Null while an owner pulls a new image, which it must see before it stops the old container. */
+function tryOut(context: CommandContext, path: string, body: object) {
+  return context.client.post<ApplyAnswer>(path, { ...body, dryRun: true }).catch((error) => {
+    if (!hasCode(error, 'IMAGE_PULLING')) throw error;
+    context.progress('waiting for the pull of an image');
+    return null;
+  });
+}
+
+/**
+ * Asks twice: first as a dry run, to print the changes, and then to make them. Then waits for `groups`,
+ * except for those that are `unready`.
+ */
+async function make(
+  context: CommandContext,
+  path: string,
+  body: object,
+  { groups, unready = [] }: { groups: readonly string[]; unready?: readonly string[] },
+  { yes = false, dryRun = false, ...options }: ApplyOptions,
+): Promise<ExitCode> {
+  const asked = await waitFor(context, () => tryOut(context, path, body), options.timeout);
+  const { changes } = asked.data;
+  const { terminal } = context;
+  if (!context.json) context.print(renderChanges(terminal, asked));
+  if (dryRun) return printResult(context, asked, []);
+  const gone = changes.filter(({ subject, what }) => subject === 'group' && what === 'delete');
+  const edited = changes.flatMap(({ name, edit }) => (edit === undefined ? [] : name));
+  const defined = changes.flatMap(({ subject, name }) => (subject === 'group' ? name : []));
+  const follows = groups.filter((group) => !unready.includes(group));
+  const next = unready.map(
+    (group) => `${group} waits for its mirror; next: holdfast mirror create ${group}`,
+  );
+  const goal: Goal = (status) => [
+    ...unlessRefused(defined, groupsFollowFile(follows, edited))(status),
+    ...groupsVanish(gone.map(({ name }) => name))(status),
+  ];
+  if (changes.length === 0) {
+    // A file that has failed must not succeed only because it is applied again.
+    await awaitResult(context, options, goal);
+    return printResult(context, asked, next);
+  }
+  const answer = await context.client.post<ApplyAnswer>(path, { ...body, yes });
+  const results = [...(await awaitResult(context, options, goal)), ...next];
+  const accepted = 'accepted; `holdfast status` shows the result';
+  return printResult(context, answer, results.length > 0 ? results : [accepted]);
+}
+
+function renderChanges(
+  terminal: Terminal,
+  { data: { changes } }: Answer<ApplyAnswer>,
+): readonly string[] {
+  if (changes.length === 0) return ['nothing differs'];
+  const marks = { create: '+', change: '~', delete: '-' } as const;
+  return changes.flatMap(
+    ({ subject, name, what, words, definitions, interrupts, edit, ...risk }) => {
+      const values = definitions ? changedValues(definitions.before, definitions.after) : [];
+      return [
+        `${marks[what]} ${subject} ${name}${interrupts ? paint(terminal, 'red', '  INTERRUPTS SERVICE') : ''}`,
+        ...(values.length > 0 ? values : words).map((line) => `    ${line}`),
+        ...(edit === undefined ? [] : [`    ${editText(edit, risk)}`]),
+      ];
+    },
+  );
+}

@@ -1,0 +1,93 @@
+/** `holdfast group import` translates a Pacemaker cluster. It needs no daemon, and changes neither cluster. */
+import { createReadStream } from 'node:fs';
+import { HoldfastError, messageOf } from '../../lib/error.ts';
+import { createFile } from '../../linux/host/trusted-path.ts';
+import { type CommandContext, printResult } from '../command.ts';
+import type { ExitCode } from '../exit-codes.ts';
+import { type Imported, translate } from '../pacemaker/translate.ts';
+import type { Note } from '../pacemaker/unsupported.ts';
+import { counted } from '../render/faults.ts';
+import { renderTable } from '../render/table.ts';
+import { type Lines, type Terminal, wrapped } from '../render/terminal.ts';
+
+type ImportOptions = {
+  readonly output: string;
+  readonly device?: string;
+};
+
+const MAX_CHARACTERS = 64 << 20;
+
+/** @throws {HoldfastError} IMPORT_UNREADABLE, IMPORT_NOT_WRITTEN */
+export async function importCluster(
+  context: CommandContext,
+  file: string,
+  options: ImportOptions,
+): Promise<ExitCode> {
+  const imported = translate(await read(file), options.device);
+  const { text, wanted: _, ...list } = imported;
+  // The parameters of agents may hold passwords.
+  await createFile(options.output, text, 0o600).catch((cause: unknown) => {
+    throw new HoldfastError('IMPORT_NOT_WRITTEN', { detail: messageOf(cause) }, { cause });
+  });
+  const lines = renderList(context.terminal, imported, options.output);
+  return printResult(context, { ok: true, file: options.output, ...list }, lines);
+}
+
+async function read(file: string): Promise<string> {
+  let text = '';
+  try {
+    for await (const chunk of (file === '-' ? process.stdin : createReadStream(file)).setEncoding(
+      'utf8',
+    )) {
+      text += chunk;
+      if (text.length > MAX_CHARACTERS) throw new Error('it is larger than 64 MiB');
+    }
+  } catch (cause) {
+    throw new HoldfastError(
+      'IMPORT_UNREADABLE',
+      { place: file, detail: messageOf(cause) },
+      { cause },
+    );
+  }
+  return text;
+}
+
+function renderList(
+  terminal: Terminal,
+  { translated, listed, notes, blanks, wanted }: Imported,
+  file: string,
+): Lines {
+  const rows = translated.map(({ id, agent, type, groups }) => [
+    id,
+    agent,
+    type,
+    groups.join(', '),
+  ]);
+  const resources = counted(translated.length + listed.length, 'resource');
+  return [
+    ...renderTable(terminal, ['TRANSLATED', 'AGENT', 'TYPE', 'GROUP'], rows),
+    ...renderNotes(
+      terminal,
+      'Resources without an equivalent:',
+      listed.map((primitive) => ({ ...primitive, id: `${primitive.id} (${primitive.agent})` })),
+    ),
+    ...renderNotes(terminal, 'Constraints and settings that are not in the file:', notes),
+    '',
+    `${file} has ${translated.length} of ${resources} in ${counted(wanted.groups.length, 'group')}. Next:`,
+    ...(blanks === 0 ? [] : [`  complete ${counted(blanks, 'line')} marked "fill in"`]),
+    `  holdfast config check ${file}`,
+    '  stop and disable Pacemaker on every node',
+    `  holdfast apply -f ${file}`,
+  ];
+}
+
+/** Notes with the same advice share one paragraph. */
+function renderNotes({ width }: Terminal, title: string, notes: readonly Note[]): Lines {
+  const indented = (indent: string, text: string) =>
+    wrapped(text, width - indent.length).map((line) => indent + line);
+  const paragraphs = [...Map.groupBy(notes, ({ advice }) => advice)].flatMap(([advice, all]) => [
+    ...indented('  ', all.map(({ id }) => id).join(', ')),
+    ...indented('    ', advice),
+  ]);
+  return notes.length === 0 ? [] : ['', title, ...paragraphs];
+}

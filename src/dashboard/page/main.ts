@@ -1,0 +1,139 @@
+/**
+ * The page's entry point. It loads the facts after each event. Silence and round trips change without events, so it
+ * also asks every second.
+ */
+
+import { messageOf } from '../../lib/error.ts';
+import type { LatencyStatus } from '../../operator/api/operator.ts';
+import { follow, signIn } from './daemon.ts';
+import { tell } from './dialog.ts';
+import { byId, h, show } from './dom.ts';
+import { type Facts, loadFacts, loadLatencies } from './facts.ts';
+import { act } from './orders.ts';
+import { followTheme } from './theme.ts';
+import { groupsView } from './view-groups.ts';
+import { grafanaView, historyView } from './view-history.ts';
+import { lostHeadline, lostView, wayOut } from './view-lost.ts';
+import { nodesView } from './view-nodes.ts';
+import { ownersView } from './view-owners.ts';
+import { alertsView, headline, lastView } from './view-verdict.ts';
+import { volumesView } from './view-volumes.ts';
+
+const EVERY_MS = 1_000;
+/** Events come in bursts. One request serves a whole burst. */
+const SETTLE_MS = 80;
+const SIGNED_OUT = ['SIGN_IN_NEEDED', 'DASHBOARD_LINK'];
+
+let facts: Facts | null = null;
+let latencies: readonly LatencyStatus[] = [];
+let trouble: Error | null = null;
+let events: AbortController | null = null;
+let isLoading = false;
+/** The open groups and volumes, each with the epoch or generation of its chart. '' means the newest. */
+const opened = new Map<string, string>();
+
+function draw(): void {
+  const asksPassword = trouble?.name === 'SIGN_IN_NEEDED';
+  const lost = facts && trouble && { facts, trouble, forMs: Math.max(1, Date.now() - facts.atMs) };
+  const { tone, title, text } = lost
+    ? lostHeadline(lost.facts, lost.forMs)
+    : headline(facts, trouble);
+  byId('sign-in').hidden = !asksPassword;
+  byId('verdict').hidden = asksPassword;
+  byId('verdict').className = tone;
+  const inquorate = facts === null || facts.status.data.quorate ? [] : [wayOut(facts)];
+  const way = lost ? lostView(lost.facts, lost.trouble) : inquorate;
+  show(byId('verdict'), h('h2', {}, title), h('p', {}, text), ...way);
+  document.title = `${asksPassword ? 'Sign in' : title} · Holdfast`;
+  byId('cluster').hidden = facts === null || SIGNED_OUT.includes(trouble?.name ?? '');
+  // Old facts must not look like the present.
+  byId('cluster').classList.toggle('outdated', lost !== null);
+  byId('account').hidden = facts === null || location.protocol !== 'https:';
+  if (facts === null) return;
+  show(byId('cluster-name'), facts.status.clusterId);
+  show(byId('user'), facts.user.name);
+  show(byId('dangers'), alertsView(facts));
+  show(byId('last'), ...lastView(facts));
+  show(byId('groups'), ...groupsView(facts, opened));
+  byId('owners-section').hidden = facts.status.data.groups.length === 0;
+  show(byId('owners'), ...ownersView(facts, lost?.forMs ?? 0));
+  byId('volumes-section').hidden = !facts.status.data.volumes?.length;
+  show(byId('volumes'), ...volumesView(facts, opened));
+  show(byId('nodes'), ...nodesView(facts, latencies, byId('nodes').clientWidth));
+  show(byId('history'), historyView(facts.history.data, null));
+  show(byId('grafana'), grafanaView(facts.grafana.data));
+  if (lost) disableRequests();
+}
+
+/** Each button but those that open a group needs an answer. The next `draw` enables them again. */
+function disableRequests(): void {
+  for (const button of byId('cluster').querySelectorAll('button'))
+    button.disabled ||= button.dataset['action'] !== 'open';
+}
+
+async function refresh(): Promise<void> {
+  if (isLoading) return;
+  isLoading = true;
+  try {
+    facts = await loadFacts(facts);
+    trouble = null;
+  } catch (error) {
+    trouble = error as Error;
+    // A reload leaves nothing of the ended session in the page.
+    if (facts !== null && SIGNED_OUT.includes(trouble.name)) location.reload();
+  }
+  isLoading = false;
+  draw();
+}
+
+async function tick(): Promise<void> {
+  if (SIGNED_OUT.includes(trouble?.name ?? '')) return;
+  await refresh();
+  // A browser has only six connections for all its tabs, so a hidden tab gives its stream up.
+  if (trouble !== null || document.hidden) return events?.abort();
+  if (events === null) void listen();
+  latencies = await loadLatencies();
+}
+
+async function listen(): Promise<void> {
+  events = new AbortController();
+  // The next tick reports a failure, and connects again.
+  await follow(() => setTimeout(refresh, SETTLE_MS), events.signal).catch(() => undefined);
+  events = null;
+}
+
+function clicked({ target }: Event): void {
+  const data = (target as Element).closest<HTMLElement>('button[data-action]')?.dataset;
+  if (data === undefined || facts === null) return;
+  const { action, group = '' } = data;
+  if (action !== 'open')
+    act(facts, data).catch((error) => tell('That failed', h('pre', {}, messageOf(error))));
+  else if (!opened.delete(group)) opened.set(group, '');
+  draw();
+}
+
+async function start(): Promise<void> {
+  followTheme(byId('theme') as HTMLSelectElement);
+  document.addEventListener('click', clicked);
+  window.addEventListener('resize', draw);
+  byId('cluster').addEventListener('change', ({ target }) => {
+    const { name, value } = target as HTMLSelectElement;
+    opened.set(name, value);
+    draw();
+  });
+  byId('sign-in').addEventListener('submit', (event) => {
+    event.preventDefault();
+    signIn(Object.fromEntries(new FormData(event.target as HTMLFormElement))).then(
+      () => location.reload(),
+      (error) => show(byId('sign-in-error'), messageOf(error)),
+    );
+  });
+  const token = new URLSearchParams(location.search).get('token');
+  history.replaceState(null, '', '/');
+  // A browser that follows its link again still has its session. Others get the refusal from the first tick.
+  if (token !== null) await signIn({ token }).catch(() => undefined);
+  setInterval(tick, EVERY_MS);
+  await tick();
+}
+
+void start();

@@ -1,0 +1,114 @@
+/** The first three answers: is everything served, are there alerts, and what happened last. */
+import type { HistoryEntry } from '../../cluster/state.ts';
+import { durationText } from '../../lib/duration.ts';
+import { isGiveBack } from '../../lib/give-back.ts';
+import type { Alert } from '../../operator/api/operator.ts';
+import { entryText, localTime } from '../../operator/explain/entry.ts';
+import { outageSentence } from '../../operator/explain/periods.ts';
+import { problemText, servesClients } from '../../operator/explain/problem-line.ts';
+import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
+import type { Facts } from './facts.ts';
+import { ALL, may } from './roles.ts';
+import { headingText } from './words.ts';
+
+type Headline = Readonly<{ tone: Tone; title: string; text: string }>;
+
+const TONES = { ok: 'good', warning: 'warn', critical: 'bad' } as const;
+const MOST_ALERTS = 8;
+
+export function headline(facts: Facts | null, trouble: Error | null): Headline {
+  if (facts === null) {
+    return { tone: 'unknown', title: 'The state is unknown', text: trouble?.message ?? '' };
+  }
+  const { verdict, groups, volumes = [], members, node, quorate } = facts.status.data;
+  const alive = members.filter(({ state }) => state === 'alive').length;
+  const { length } = verdict.dangers;
+  const parts = [
+    ...(length === 0 ? [] : [length === 1 ? '1 alert' : `${length} alerts`]),
+    `${groups.filter(servesClients).length} of ${groups.length} groups served`,
+    ...(volumes.length === 0
+      ? []
+      : [`${volumes.filter(({ served }) => served).length} of ${volumes.length} volumes served`]),
+    `${alive} of ${members.length} nodes alive`,
+  ];
+  const stale = `${node} cannot reach a majority. This page may be out of date, and other nodes may still serve.`;
+  return {
+    tone: TONES[verdict.level],
+    title: headingText(facts.status.data, may(facts.user, 'look', ALL)),
+    text:
+      facts.status.stale || !quorate
+        ? stale
+        : parts.map((part) => part.replaceAll(' ', '\u00a0')).join(' · '),
+  };
+}
+
+export function alertsView({ status }: Facts): Child {
+  const { dangers } = status.data.verdict;
+  if (dangers.length === 0) return h('p', {}, mark('good', 'There are no alerts.'));
+  const items = dangers.slice(0, MOST_ALERTS).map((alert) => {
+    const { level, command } = alert;
+    return h(
+      'li',
+      {},
+      h('div', {}, mark(TONES[level], problemText(alert)), h('code', {}, command)),
+      whyButton(alert),
+    );
+  });
+  const more = dangers.length - items.length;
+  return h(
+    'ul',
+    {},
+    ...items,
+    more > 0 ? h('li', {}, `and ${more} more: see holdfast status`) : '',
+  );
+}
+
+/** An interconnect and the cluster have no `why` of their own. Their button shows what the alert's command shows. */
+function whyButton({ kind, name, command }: Alert): Child {
+  if (kind !== 'cluster' && kind !== 'link') return buttonsFor(kind, name)('why', 'Why');
+  const [, verb, subject = ''] = command.split(' ');
+  if (verb === 'why') return buttonsFor('node', subject)('why', 'Why');
+  return verb === 'problems' ? buttonsFor('code', subject)('problem', 'Why') : '';
+}
+
+/** The cluster writes these by itself, after the event that an operator wants to see. */
+const MINOR: readonly HistoryEntry['event'][] = [
+  'fenced',
+  'power-fenced',
+  'data-recorded',
+  'stopped',
+  'expired',
+  'last-served',
+  'level',
+  'forgotten',
+  'location-preference',
+  'extended',
+  'extension-ended',
+  'mirror-alone',
+  'mirror-synced',
+  'mirror-forgot',
+  'volume-fenced',
+  'volume-started',
+];
+
+export function lastView({ history, timelines }: Facts): readonly Child[] {
+  const entry = history.data.findLast(({ event }) => !MINOR.includes(event));
+  if (entry === undefined) return [h('p', {}, 'Nothing has happened yet.')];
+  const { event, atMs } = entry;
+  const group = entry.volume ?? entry.group;
+  const when = atMs === undefined ? `#${entry.index}` : localTime(atMs);
+  const timeline = timelines.data.find(({ epoch }) => epoch === entry.epoch);
+  if (timeline === undefined || (event !== 'serving' && event !== 'assigned')) {
+    // The alert and "Why" have the words of a program that has failed.
+    const isFailure = (event === 'takeover-failed' && !isGiveBack(entry)) || event === 'repair';
+    const text = entryText(isFailure ? { ...entry, detail: '' } : entry);
+    return [h('p', {}, `${group === null ? '' : `${group}: `}${text}`), quiet(when)];
+  }
+  const { from, to, reason, totalMs } = timeline;
+  if (event === 'assigned') return [h('p', {}, `${to} began to take ${group} over.`), quiet(when)];
+  const moved = `${reason === 'failover' ? 'failed over' : 'moved'} from ${from} to ${to}`;
+  const started = `${reason === 'restart' ? 'restarted' : 'started'} on ${to}`;
+  const sentence = `${group} ${from === null || from === to ? started : moved}.`;
+  const length = outageSentence(timeline) || `the takeover took ${durationText(totalMs)}`;
+  return [h('p', {}, sentence), quiet(`${when} · ${length}`)];
+}

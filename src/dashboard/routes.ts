@@ -1,0 +1,206 @@
+/**
+ * Lists all that a browser may ask or order. No request reaches the daemon as it came: a route checks the role,
+ * makes its own request, and removes the groups that the user may not see.
+ *
+ * A new route of the daemon stays closed until it is added here. Invitations and membership stay closed on purpose.
+ */
+
+import { join } from 'node:path';
+import { stringify } from 'yaml';
+import { z } from 'zod';
+import { editText } from '../cluster/edit.ts';
+import { groupOf } from '../cluster/queries.ts';
+import { HISTORY_LIMIT, type HistoryEntry } from '../cluster/state.ts';
+import { faultsToError } from '../config/fault.ts';
+import { checkGroupsFile } from '../config/groups-file.ts';
+import { changedValues, writtenGroup } from '../config/written.ts';
+import { HoldfastError } from '../lib/error.ts';
+import { tailOf } from '../linux/process/program-log.ts';
+import { narrowed } from '../operator/api/alerts.ts';
+import type {
+  ApplyAnswer,
+  ClusterEvent,
+  ClusterStatus,
+  Timeline,
+} from '../operator/api/operator.ts';
+import { modeBody, moveBody, resourceBody } from '../operator/api/requests.ts';
+import { whyGroup, whyNode } from '../operator/explain/why.ts';
+import { whyVolume } from '../operator/explain/why-volume.ts';
+import { badRequest, checked } from '../operator/server/http.ts';
+import type { ClusterSnapshot } from '../operator/what-if/what-if.ts';
+import { homeOf } from '../resources/programs/process-home.ts';
+import { ALL, may, type Role, type User } from './page/roles.ts';
+import type { Author, SharedDaemon } from './shared-daemon.ts';
+
+type Asked = Readonly<{
+  daemon: SharedDaemon;
+  user: User;
+  author: Author;
+  /** The group or the node in the path. */
+  name: string;
+  body: unknown;
+  /** Null: this process cannot read it. */
+  dataDirectory: string | null;
+}>;
+
+/** `role` is needed for the group in the path. With null, `run` itself filters or checks. */
+type Route = readonly [role: Role | null, run: (asked: Asked) => Promise<unknown>];
+
+const ROUTES: Readonly<Record<string, Route>> = {
+  'GET /v1/status': [null, status],
+  'GET /v1/history': [null, history],
+  'GET /v1/timeline': [null, timelines],
+  'GET /v1/latency': [null, ({ daemon }) => daemon.get('/v1/latency')],
+  'GET /v1/members/NAME/why': [null, (asked) => why(asked, whyNode)],
+  'GET /v1/groups/NAME/why': ['look', (asked) => why(asked, whyGroup)],
+  'GET /v1/volumes/NAME/why': ['look', (asked) => why(asked, whyVolume)],
+  // A program may print a password, so `look` is not enough.
+  'GET /v1/groups/NAME/output': ['move', output],
+  'POST /v1/groups/NAME/move': ['move', move],
+  'POST /v1/groups/NAME/cleanup': ['move', forward('cleanup')],
+  'POST /v1/groups/NAME/start': ['move', forward('start')],
+  'POST /v1/groups/NAME/stop': ['move', forward('stop')],
+  'POST /v1/groups/NAME/restart': ['move', forward('restart')],
+  'POST /v1/groups/NAME/delete': ['define', forward('delete')],
+  'POST /v1/groups/NAME/orders': ['move', orderResource],
+  'POST /v1/mode': [null, setMode],
+  'GET /v1/groups/NAME/definition': ['define', definition],
+  'POST /v1/groups/NAME/definition': ['define', define],
+};
+
+const NAME = /(?<=^\/v1\/(?:groups|volumes|members)\/)\w[\w.-]{0,63}(?=\/)/;
+const OUTPUT_BYTES = 4_096;
+
+/** @throws {HoldfastError} UNKNOWN_ROUTE, ROLE_MISSING, BAD_REQUEST, or the daemon's refusal */
+export function answer(method: string, path: string, asked: Omit<Asked, 'name'>) {
+  const [role, run] = ROUTES[`${method} ${path.replace(NAME, 'NAME')}`] ?? [];
+  if (run === undefined) throw new HoldfastError('UNKNOWN_ROUTE', { method, path });
+  const name = NAME.exec(path)?.[0] ?? '';
+  if (role) demand(asked.user, role, name);
+  return run({ ...asked, name });
+}
+
+export function maySee(user: User, event: ClusterEvent): boolean {
+  if (event.kind === 'history') return isVisible(user, event.entry);
+  if (event.kind === 'local') return isVisible(user, event);
+  return ['leader', 'configuration', 'link', 'log-problem', 'witness'].includes(event.kind);
+}
+
+/** Groups and volumes share one name space, so a role may name either. */
+function isVisible(
+  user: User,
+  about: { readonly group?: string | null; readonly volume?: string | undefined },
+): boolean {
+  const name = about.group ?? about.volume;
+  return name === undefined || may(user, 'look', name);
+}
+
+function demand(user: User, role: Role, group: string): void {
+  if (!may(user, role, group)) throw new HoldfastError('ROLE_MISSING', { role, group });
+}
+
+async function status({ daemon, user }: Asked) {
+  const whole = await daemon.get<ClusterStatus>('/v1/status');
+  if (may(user, 'look', ALL)) return whole;
+  const groups = whole.data.groups
+    .filter((group) => isVisible(user, group))
+    // The planner's explanation may name any group.
+    .map((group) => ({
+      ...group,
+      candidates: group.candidates.map((candidate) => ({
+        ...candidate,
+        why: candidate.code ?? '',
+      })),
+    }));
+  const volumes = whole.data.volumes?.filter((volume) => isVisible(user, volume));
+  // `waits` and `refused` may name any group.
+  const members = whole.data.members.map((member) => ({ ...member, waits: '' }));
+  return { ...whole, data: narrowed(whole.data, { groups, volumes, members, refused: [] }) };
+}
+
+async function history({ daemon, user }: Asked) {
+  const whole = await daemon.get<HistoryEntry[]>(`/v1/history?limit=${HISTORY_LIMIT}`);
+  return { ...whole, data: whole.data.filter((entry) => isVisible(user, entry)) };
+}
+
+async function timelines({ daemon, user }: Asked) {
+  const whole = await daemon.get<Timeline[]>('/v1/timeline');
+  return { ...whole, data: whole.data.filter((entry) => isVisible(user, entry)) };
+}
+
+/** The daemon's own sentences about a node would name all groups. */
+async function why(asked: Asked, explain: typeof whyGroup) {
+  const [now, past] = await Promise.all([status(asked), history(asked)]);
+  const data = explain(now.data, past.data, asked.name);
+  if (data === null) throw new HoldfastError('UNKNOWN_SUBJECT', { name: asked.name });
+  return { ...now, data };
+}
+
+/** The end of each resource's log on this node. The names in the path come from the daemon. */
+async function output(asked: Asked) {
+  const {
+    clusterId,
+    data: { node, groups },
+  } = await status(asked);
+  const { dataDirectory, name: group } = asked;
+  if (dataDirectory === null) return { data: null };
+  const resources = groups.find((candidate) => candidate.group === group)?.resources ?? [];
+  const tails = resources.map(async ({ resource }) => {
+    const { log } = homeOf({ name: resource, clusterId, node, group });
+    return { resource, text: await tailOf(join(dataDirectory, 'output', log), 0, OUTPUT_BYTES) };
+  });
+  return { data: (await Promise.all(tails)).filter(({ text }) => text !== '') };
+}
+
+function move({ daemon, name, body, author }: Asked) {
+  return daemon.post(`/v1/groups/${name}/move`, checked(moveBody, body, 'body'), author);
+}
+
+/** For a command that has no arguments but the group. */
+function forward(verb: string) {
+  return ({ daemon, name, author }: Asked) => daemon.post(`/v1/groups/${name}/${verb}`, {}, author);
+}
+
+function orderResource({ daemon, name, body, author }: Asked) {
+  return daemon.post(`/v1/groups/${name}/orders`, checked(resourceBody, body, 'body'), author);
+}
+
+function setMode({ daemon, user, body, author }: Asked) {
+  const order = checked(modeBody, body, 'body');
+  // Maintenance switches monitoring and failover off.
+  const role = order.mode === 'maintenance' ? 'define' : 'move';
+  demand(user, role, 'group' in order.subject ? order.subject.group : ALL);
+  return daemon.post('/v1/mode', order, author);
+}
+
+async function definition({ daemon, name }: Asked) {
+  const group = groupOf((await daemon.get<ClusterSnapshot>('/v1/plan/snapshot')).data.state, name);
+  if (group === null) throw new HoldfastError('UNKNOWN_GROUP', { group: name });
+  const groups = [writtenGroup((group.pending ?? group).definition)];
+  return { data: stringify({ groups }, { lineWidth: 0, aliasDuplicateObjects: false }) };
+}
+
+const defineBody = z.strictObject({ text: z.string(), dryRun: z.boolean(), yes: z.boolean() });
+
+async function define(asked: Asked) {
+  const { daemon, name, body, author } = asked;
+  const { text, ...safety } = checked(defineBody, body, 'body');
+  const nodes = (await status(asked)).data.members.map(({ node }) => node);
+  const { wanted, faults } = checkGroupsFile(name, text, nodes);
+  if (wanted === null) throw faultsToError(faults);
+  const { groups, gone, capacities, ...settings } = wanted;
+  if (
+    groups[0]?.group !== name ||
+    Object.values(settings).some((setting) => setting !== undefined) ||
+    groups.length + gone.length + Object.keys(capacities).length > 1
+  ) {
+    throw badRequest('body.text', `the group ${name} and nothing else`);
+  }
+  const { changes } = (await daemon.post<ApplyAnswer>('/v1/apply', { groups, ...safety }, author))
+    .data;
+  const lines = changes.flatMap(({ words, definitions, edit, ...risk }) => {
+    const values = definitions ? changedValues(definitions.before, definitions.after) : [];
+    return [...(values.length > 0 ? values : words), ...(edit ? [editText(edit, risk)] : [])];
+  });
+  return { data: { lines, interrupts: changes.some((change) => change.interrupts) } };
+}

@@ -1,0 +1,70 @@
+/**
+ * Keeps the load of all browsers away from the daemon, which has heartbeats to send. They share one subscription to
+ * the events, and they share each answer for a moment. Orders have a limit for each account.
+ */
+
+import { HoldfastError } from '../lib/error.ts';
+import type { Client } from '../operator/api/client.ts';
+import type { Answer, ClusterEvent, WatchedEvent } from '../operator/api/operator.ts';
+
+/** `name` and `reason` go into the history. */
+export type Author = Readonly<{ name: string; reason: string }>;
+
+/** Makes a client of the operator socket. */
+export type Connect = (author?: Author) => Pick<Client, 'get' | 'post' | 'watch'>;
+
+type Watcher = Readonly<{ name: string; seen(event: ClusterEvent): void; ended(): void }>;
+
+const SHARED_MS = 250;
+const PER_ACCOUNT = { ordersInMinute: 60, watchers: 16 };
+
+export class SharedDaemon {
+  readonly #connect: Connect;
+  readonly #answers = new Map<string, Promise<Answer<unknown>>>();
+  readonly #watchers = new Set<Watcher>();
+  readonly #stop = new AbortController();
+  #orders: readonly Readonly<{ name: string; atMs: number }>[] = [];
+  #subscription: Promise<void> | null = null;
+
+  constructor(connect: Connect) {
+    this.#connect = connect;
+  }
+
+  /** `path` must be a constant, or a browser could avoid the sharing. */
+  get<T>(path: string): Promise<Answer<T>> {
+    const forget = () => setTimeout(() => this.#answers.delete(path), SHARED_MS).unref();
+    const answer = this.#answers.get(path) ?? this.#connect().get(path).finally(forget);
+    this.#answers.set(path, answer);
+    return answer as Promise<Answer<T>>;
+  }
+
+  async post<T>(path: string, body: object, author: Author): Promise<Answer<T>> {
+    const atMs = performance.now();
+    const recent = this.#orders.filter((order) => atMs - order.atMs < 60_000);
+    const own = recent.filter(({ name }) => name === author.name);
+    if (own.length >= PER_ACCOUNT.ordersInMinute) throw new HoldfastError('TOO_MANY_REQUESTS');
+    this.#orders = [...recent, { name: author.name, atMs }];
+    return await this.#connect(author).post(path, body);
+  }
+
+  /** Returns the function that removes the watcher. Calls `ended` when the daemon goes away. */
+  watch(watcher: Watcher): () => void {
+    const watchers = [...this.#watchers].filter(({ name }) => name === watcher.name).length;
+    if (watchers >= PER_ACCOUNT.watchers)
+      throw new HoldfastError('TOO_MANY_WATCHERS', { watchers });
+    this.#watchers.add(watcher);
+    const seen = (event: WatchedEvent): void => {
+      if (event.kind !== 'lost') for (const subscriber of this.#watchers) subscriber.seen(event);
+    };
+    const ended = (): void => {
+      this.#subscription = null;
+      for (const subscriber of this.#watchers) subscriber.ended();
+    };
+    this.#subscription ??= this.#connect().watch(seen, this.#stop).then(ended, ended);
+    return () => this.#watchers.delete(watcher);
+  }
+
+  stop(): void {
+    this.#stop.abort();
+  }
+}

@@ -1,0 +1,422 @@
+/**
+ * Builds the answer to `holdfast status` from the committed state, the view of the peers, and the local groups.
+ *
+ * The event loop waits meanwhile. So each list is indexed once (`GroupFacts`), and never searched for each group.
+ */
+
+import { bareTimeoutIn } from '../../cluster/bare-timeouts.ts';
+import { optionalIn } from '../../cluster/critical.ts';
+import type { Member } from '../../cluster/definition.ts';
+import { clashFor, clashOf } from '../../cluster/initiators.ts';
+import { mirrorObjection } from '../../cluster/mirror.ts';
+import { allowsNode, policyOf } from '../../cluster/policy.ts';
+import { extensionOf } from '../../cluster/queries.ts';
+import { routeStepsIn } from '../../cluster/routed.ts';
+import type { GroupState, HistoryEntry } from '../../cluster/state.ts';
+import { runDefinition, runsUpTo } from '../../cluster/up-to.ts';
+import { missingVolume, volumesUsedBy } from '../../cluster/volume-queries.ts';
+import type { NodeContext } from '../../daemon/context.ts';
+import { unpackResource } from '../../daemon/owner/resource-report.ts';
+import type { Runtime } from '../../daemon/runtime.ts';
+import type { LocalGroup, OwnerWait, Preflight } from '../../detector/heartbeat.ts';
+import { floodedNodes, isInDoubt } from '../../detector/reach.ts';
+import { nodeView, preflightFor, type View } from '../../detector/view.ts';
+import type { Epoch, GroupId, Interconnect, Millis, NodeId } from '../../lib/ids.ts';
+import { PROBLEMS } from '../../lib/problems.ts';
+import { lastingFailure, warningAbout } from '../../planner/placement.ts';
+import { whyRestartIsUnsafe } from '../../planner/unsafe-restart.ts';
+import { votersOf } from '../../raft/configuration.ts';
+import { tally } from '../../raft/quorum.ts';
+import type { Configuration, RaftStatus } from '../../raft/types.ts';
+import { votersText } from '../../raft/witness/voter.ts';
+import { parseCidr } from '../../resources/values.ts';
+import { verdictOf } from '../api/alerts.ts';
+import type { ClusterStatus, GroupStatus, LinkStatus, MemberStatus } from '../api/operator.ts';
+import { reasonText, servedEpochs } from '../explain/entry.ts';
+import { failoverEstimate, lastTakeovers } from './failover-estimate.ts';
+import { mirrorStatuses, reportsByLeg, type SeenMirrors } from './mirror-status.ts';
+import { servedSinceIn } from './served-since.ts';
+import { volumeStatuses } from './volume-status.ts';
+import {
+  isAdopting,
+  isServed,
+  isUpTo,
+  otherNodes,
+  ownersReport,
+  ownersStall,
+  ownerWaitOf,
+  type SeenGroups,
+  waitTimesOf,
+  whyNotServed,
+} from './why-not-served.ts';
+import { whyNoVote, witnessStatus } from './witness-status.ts';
+
+export function clusterStatus(runtime: Runtime, version: string): ClusterStatus {
+  const { driver, watcher } = runtime;
+  const now = runtime.world.clock.now();
+  const view = driver.detection.view(now);
+  const { state } = driver.replica;
+  const raft = driver.raft.status();
+  const noQuorum = whyNoQuorum(driver, view, now);
+  const local = byGroup(nodeView(view, driver.config.node)?.groups ?? []);
+  const preflight = byGroup(driver.preflight.verdicts());
+  const waiting = byGroup(driver.leader.waiting);
+  const facts = {
+    driver,
+    watcher,
+    view,
+    now,
+    noQuorum,
+    local,
+    preflight,
+    waiting,
+    waitTimes: byGroup(waitTimesOf(driver, view, now)),
+    ownWaits: byGroup(runtime.ownerWaits()),
+    mirrors: { state, view, reports: reportsByLeg(view, runtime.mirrors.reports()) },
+    epochs: servedEpochs(state.history),
+    takeovers: lastTakeovers(state.history),
+    servedSince: servedSinceIn(state.history),
+    noPulse: driver.pulse.missing(now),
+    retries: new Set(
+      state.history.flatMap((entry) => (reasonText(entry) === 'retry' ? entry.epoch : [])),
+    ),
+  };
+  const status = {
+    node: driver.config.node,
+    version,
+    incarnation: driver.incarnation,
+    quorate: noQuorum === '',
+    why: noQuorum,
+    leader: driver.raft.leader,
+    role: driver.raft.role,
+    term: driver.raft.term,
+    commitIndex: driver.raft.commitIndex,
+    logStalled: raft.diskStalled,
+    logProblem: driver.raft.logProblem,
+    listenProblems: [...(runtime.world.mesh.listenProblems?.() ?? [])],
+    timeouts: state.timing?.wanted,
+    noPulse: facts.noPulse,
+    mode: state.mode,
+    members: driver.members.all.map((member) =>
+      memberStatus(runtime, { view, raft, version }, member),
+    ),
+    witness: witnessStatus(driver, view),
+    refused: driver.leader.refused,
+    groups: Object.values(state.groups).map((group) => groupStatus(facts, group)),
+    volumes: volumeStatuses({ state, view, noQuorum }),
+  };
+  return { verdict: verdictOf(status), ...status };
+}
+
+/** The groups that their owners do not serve, as this node sees them. A restart or a pause does not count. */
+export function groupsThatAreDown(runtime: Runtime): readonly GroupId[] {
+  const { groups } = clusterStatus(runtime, '');
+  const hasFailed = ({ why, edit, orders = {} }: GroupStatus) =>
+    edit !== undefined ||
+    why.startsWith('STOP_BLOCKED') ||
+    Object.values(orders).some(({ failure }) => failure !== null);
+  return groups
+    .filter((group) => group.owner !== null && !group.served && hasFailed(group))
+    .map(({ group }) => group);
+}
+
+/** One line for the service manager: "follower, leader node2; serves ledger". */
+export function serviceSummary(driver: NodeContext): string {
+  const { raft, replica, config, groups } = driver;
+  const leader = raft.leader === null ? 'no leader' : `leader ${raft.leader}`;
+  const served = Object.entries(replica.state.groups).flatMap(([group, known]) => {
+    const serves = known.phase === 'serving' && runsUpTo(known) === undefined;
+    return known.owner === config.node && serves && groups.owned(group) ? [group] : [];
+  });
+  return `${raft.role}, ${leader}; serves ${served.length === 0 ? 'nothing' : served.join(', ')}`;
+}
+
+/** Empty if this node is quorate. */
+function whyNoQuorum(driver: NodeContext, view: View, now: Millis): string {
+  const { configuration } = driver.raft.membership();
+  const { cause, remedy } = PROBLEMS.REMOVED;
+  if (driver.members.isRemoved) return `REMOVED: ${cause}; ${remedy}`;
+  const alive = (node: NodeId): boolean =>
+    node === driver.witness.healthyVoter ||
+    node === driver.config.node ||
+    view.nodes[node]?.state === 'alive';
+  if (votersOf(configuration).length === 0) {
+    return 'this node has joined and waits for the log of the cluster';
+  }
+  if (tally(configuration, alive) !== 'won') return noMajority(configuration, alive);
+  if (driver.raft.leader === null)
+    return whyNoVote(driver, now) ?? 'no leader yet: an election is under way';
+  return '';
+}
+
+/** While voters change, both halves need a majority; the one that lacks it is named. */
+function noMajority(configuration: Configuration, alive: (node: NodeId) => boolean): string {
+  const halves = [configuration.voters, configuration.outgoing];
+  const lacking = halves.find(
+    (half) => half.filter(alive).length * 2 <= half.length && half.length > 0,
+  );
+  const voters = lacking ?? votersOf(configuration);
+  const reached = voters.filter(alive);
+  const lost = votersText(voters.filter((node) => !reached.includes(node)));
+  const needed = Math.floor(voters.length / 2) + 1;
+  return (
+    `no majority: ${reached.length} of ${voters.length} voters reached, ` +
+    `${needed} needed; not reached: ${lost}`
+  );
+}
+
+function memberStatus(
+  { driver, world, leftovers }: Runtime,
+  { view, raft, version }: { readonly view: View; readonly raft: RaftStatus; version: string },
+  member: Member,
+): MemberStatus {
+  const { node } = member;
+  const self = node === driver.config.node;
+  const seen = view.nodes[node];
+  const waits = driver.leader.waitingMembers.find((waiting) => waiting.node === node);
+  const state = self ? 'alive' : (seen?.state ?? 'dead');
+  const links = (self ? [] : driver.config.interconnects).map((interconnect) => ({
+    interconnect,
+    state: seen?.links[interconnect]?.state ?? 'dead',
+    silentMs: seen?.links[interconnect]?.silentMs ?? null,
+    refused: driver.rollbackGuard?.isOutdated(node)
+      ? 'DATA_OUTDATED'
+      : (world.mesh.greeting?.(node, interconnect)?.refused ?? null),
+    lostBytes: world.mtu?.lostBytes(member.addresses[interconnect] ?? ''),
+    ...unheardBy(view, node, interconnect),
+  }));
+  // A link that was cut before an upgrade still knows the old version.
+  const [release = null] = links
+    .toSorted((a, b) => (a.silentMs ?? Infinity) - (b.silentMs ?? Infinity))
+    .flatMap(({ interconnect }) => world.mesh.greeting?.(node, interconnect)?.release ?? []);
+  const left = self ? leftovers.list() : (seen?.leftovers ?? []);
+  const exposed = self ? world.ownFiles?.exposed : seen?.exposed;
+  return {
+    ...member,
+    ...(exposed && state === 'alive' && { exposed }),
+    ...(left.length > 0 && state === 'alive' && { leftovers: left }),
+    reboot: driver.replica.state.members[node]?.reboot?.step,
+    mode: driver.replica.state.members[node]?.mode ?? 'online',
+    role: driver.replica.state.members[node]?.role ?? 'voter',
+    raft: standing(raft.configuration, node),
+    lag: lagOf(raft, node, self),
+    waits: waits === undefined ? '' : `${waits.code}: ${waits.why}`,
+    self,
+    leader: driver.raft.leader === node,
+    state,
+    refused: state === 'alive' ? null : (links.find((link) => link.refused)?.refused ?? null),
+    clash: clashOf(driver.replica.state, node) ?? undefined,
+    lapses: seen?.lapses && { ...seen.lapses, agoMs: seen.lapses.agoMs + (seen.silentMs ?? 0) },
+    version: self ? version : release,
+    links,
+  };
+}
+
+/** This node has no other way to see a dead link between two of its peers. */
+function unheardBy(view: View, node: NodeId, over: Interconnect): Pick<LinkStatus, 'unheard'> {
+  const { state, hears = [] } = nodeView(view, node) ?? {};
+  if (state !== 'alive') return {};
+  const unheard = Object.values(view.nodes)
+    .filter((peer) => peer.node !== node && peer.state === 'alive')
+    .filter((peer) => !hears.some((hear) => hear.node === peer.node && hear.interconnect === over))
+    .map((peer) => peer.node);
+  return unheard.length === 0 ? {} : { unheard };
+}
+
+function standing(
+  { voters, outgoing, learners }: Configuration,
+  node: NodeId,
+): MemberStatus['raft'] {
+  if (outgoing.length > 0) {
+    if (!voters.includes(node) && outgoing.includes(node)) return 'outgoing';
+    if (voters.includes(node) && !outgoing.includes(node)) return 'joining';
+  }
+  if (voters.includes(node)) return 'voter';
+  return learners.includes(node) ? 'learner' : 'none';
+}
+
+function lagOf(
+  { role, followers, lastIndex }: RaftStatus,
+  node: NodeId,
+  self: boolean,
+): number | null {
+  if (role !== 'leader') return null;
+  const follower = followers.find((followerStatus) => followerStatus.node === node);
+  if (self) return 0;
+  // A new leader knows nothing of a follower's log until that follower answers.
+  return follower?.matchIndex ? lastIndex - follower.matchIndex : null;
+}
+
+/** What this node knows of each group, by name. */
+type GroupFacts = SeenGroups & {
+  readonly now: Millis;
+  readonly watcher: Runtime['watcher'];
+  readonly noQuorum: string;
+  readonly epochs: ReadonlyMap<Epoch, boolean>;
+  readonly takeovers: ReadonlyMap<GroupId, HistoryEntry>;
+  readonly servedSince: ReturnType<typeof servedSinceIn>;
+  readonly noPulse: readonly NodeId[];
+  readonly retries: ReadonlySet<Epoch>;
+  readonly ownWaits: ReadonlyMap<GroupId, OwnerWait>;
+  readonly mirrors: SeenMirrors;
+  readonly local: ReadonlyMap<GroupId, LocalGroup>;
+  readonly preflight: ReadonlyMap<GroupId, Pick<Preflight, 'eligible' | 'code' | 'detail'>>;
+};
+
+function byGroup<T extends { readonly group: GroupId }>(list: readonly T[]): Map<GroupId, T> {
+  return new Map(list.map((entry) => [entry.group, entry]));
+}
+
+/** A group that has lost its other nodes is not pinned, because its operator wants a spare. */
+function isPinned({ members }: NodeContext, { definition, owner }: GroupState): boolean {
+  const policy = policyOf(definition);
+  if (owner === null || members.all.length < 2 || policy.only.length > 1) return false;
+  return members.all.every(({ node }) => allowsNode(policy, node) === (node === owner));
+}
+
+function estimateOf(
+  facts: GroupFacts,
+  group: GroupState,
+  candidates: GroupStatus['candidates'],
+): Pick<GroupStatus, 'failoverEstimate'> {
+  // A group that runs with another one is barred only for as long as that one stays.
+  if (!candidates.some(({ code }) => code === null || code === 'NOT_WITH_GROUP')) return {};
+  const { driver, view, takeovers, noPulse } = facts;
+  const { state, recoveryMs } = ownersReport(view, group) ?? {};
+  if (state !== 'serving' || recoveryMs === undefined) return {};
+  const { node: self, timeouts } = driver.config;
+  const hasPulse = !noPulse.some((node) => node === group.owner || self === group.owner);
+  const lastTakeover = takeovers.get(group.definition.group);
+  return {
+    failoverEstimate: failoverEstimate(group, { recoveryMs, lastTakeover, hasPulse, timeouts }),
+  };
+}
+
+function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
+  const { driver, view, now } = facts;
+  const name = group.definition.group;
+  const owned = driver.groups.owned(name);
+  const mine = facts.preflight.get(name);
+  const preflight = driver.members.peers.flatMap((node) => {
+    const seen = nodeView(view, node);
+    // The last report of a dead node does not count.
+    const told = seen?.state === 'dead' ? null : preflightFor(seen, name);
+    return told === null ? [] : [{ ...told, node }];
+  });
+  const legTrouble = (node: NodeId) =>
+    mirrorObjection(driver.replica.state, group.definition, node)?.code;
+  const verified = [...(mine ? [{ ...mine, node: driver.config.node }] : []), ...preflight].filter(
+    ({ node }) => legTrouble(node) !== 'MIRROR_NO_LEG',
+  );
+  const mirrors = mirrorStatuses(facts.mirrors, group.definition);
+  const candidates = otherNodes(facts, group);
+  const volumes = volumesUsedBy(group.definition);
+  const report = ownersReport(view, group);
+  const stalled = ownersStall(view, group);
+  const mayBeUnreachable = group.owner !== null && isInDoubt(view, name, group.owner);
+  const flooded = floodedNodes(view, name);
+  const { disarmed } = driver.replica.state;
+  const extension = extensionOf(driver.replica.state, group);
+  const isCovered = owned !== undefined && driver.lease.covers(owned.run.epoch, now);
+  const { upTo } = group;
+  const leadersWait = facts.noQuorum === '' ? facts.waitTimes.get(name) : undefined;
+  // A follower may hear from the owner before the leader's next heartbeat takes this wait back.
+  const isWaitOver = leadersWait?.code === 'OWNER_NOT_RUNNING' && report?.state === 'serving';
+  const wait = isWaitOver ? undefined : leadersWait;
+  const ownerWait = ownerWaitOf(view, facts.ownWaits, group);
+  const unsafeRestart = whyRestartIsUnsafe(driver.replica.state, group);
+  const bareTimeout = bareTimeoutIn(driver.replica.state, group);
+  const optional = optionalIn(group.definition.resources);
+  const routeSteps = routeStepsIn(group.definition.resources);
+  const running =
+    group.owner === null ? [] : runDefinition(group).resources.map((resource) => resource.name);
+  // An owner with a long lease needs no majority to know that it serves.
+  const noQuorum = isCovered && driver.lease.isExtended ? '' : facts.noQuorum;
+  const served = noQuorum === '' && isServed(facts, group);
+  const servedSince = served ? facts.servedSince(group) : undefined;
+  const conditionOf = (at: number) => {
+    const condition = unpackResource(report, at);
+    // The new daemon calls a resource stopped until it has adopted it, although the resource keeps running.
+    const isAwaited = condition.code === null && condition.state !== 'started';
+    return isAwaited && isAdopting(facts, group) ? { state: 'adopting', code: null } : condition;
+  };
+  return {
+    group: name,
+    mode: upTo !== undefined && group.mode === 'online' ? 'maintenance' : group.mode,
+    ...(upTo !== undefined && { upTo: { resource: upTo, isUp: isUpTo(facts, group) } }),
+    phase: group.phase,
+    owner: group.owner,
+    epoch: group.epoch,
+    previousOwner: group.previousOwner,
+    reason: facts.retries.has(group.epoch) ? 'retry' : group.reason,
+    why: noQuorum === '' ? whyNotServed(facts, group) : noQuorum,
+    served,
+    servedEpoch: group.servedEpoch,
+    ...(servedSince && { servedSince }),
+    resources: group.definition.resources.map(({ name: resource, type, parameters }) => ({
+      resource,
+      type,
+      ...(type === 'systemd' && { unit: String(parameters['unit']) }),
+      ...(type === 'floating-ip' && { address: parseCidr(parameters['address'])?.address }),
+      ...(optional.includes(resource) && { critical: false as const }),
+      ...(routeSteps.includes(resource) && { isRoute: true as const }),
+      ...(running.includes(resource)
+        ? conditionOf(running.indexOf(resource))
+        : { state: 'stopped', code: null }),
+    })),
+    local: {
+      state: facts.local.get(name)?.state ?? 'stopped',
+      epoch: owned?.run.epoch ?? 0,
+      leaseRemainingMs: isCovered ? driver.lease.remainingMs(now) : null,
+      resources: (owned?.resources.states() ?? []).map((resource) => ({
+        resource: resource.name,
+        type: resource.type,
+        state: resource.state,
+        code: resource.code ?? facts.watcher.degraded(name, resource.name)?.code ?? null,
+      })),
+    },
+    failures: group.failures.map((failure) => ({
+      ...failure,
+      hadServed: facts.epochs.get(failure.epoch),
+    })),
+    locationPreference: group.locationPreference,
+    ...(group.pending && { pending: true }),
+    ...(group.edit &&
+      group.owner !== null && {
+        edit: {
+          failure: group.edit.failure,
+          ...(group.edit.newPrograms && { newPrograms: group.edit.newPrograms }),
+        },
+      }),
+    ...(group.failedEdit && { failedEdit: group.failedEdit }),
+    ...(group.orders && group.owner !== null && { orders: group.orders }),
+    ...(disarmed && { disarmed }),
+    ...(extension && { extension }),
+    ...(stalled && { stalled }),
+    ...((!served || stalled) && {
+      unservedMs: driver.detection.unservedMs(name, group.servedEpoch, now),
+    }),
+    ...(mayBeUnreachable && stalled === undefined && { mayBeUnreachable }),
+    ...(flooded.length > 0 && { flooded }),
+    ...(wait && { wait: { code: wait.code, lastedMs: wait.lastedMs, leftMs: wait.leftMs } }),
+    ...(ownerWait && { ownerWait }),
+    ...estimateOf(facts, group, candidates),
+    ...(unsafeRestart !== null && { unsafeRestart }),
+    ...(bareTimeout !== null && { bareTimeout }),
+    ...(isPinned(driver, group) && { pinned: true }),
+    ...(volumes.length > 0 && { volumes }),
+    ...(mirrors.length > 0 && { mirrors }),
+    unmanaged: group.unmanaged,
+    candidates,
+    preflight: verified.map(({ node, eligible, code, detail }) => {
+      const barred = (code: string) => ({ node, eligible: false, code });
+      if (clashFor(driver.replica.state, group, node) !== null) return barred('INITIATOR_CLASH');
+      if (missingVolume(driver.replica.state, group, node) !== null)
+        return barred('VOLUME_NOT_MOUNTED');
+      const ofLeg = legTrouble(node);
+      if (eligible && ofLeg !== undefined) return barred(ofLeg);
+      if (eligible && lastingFailure(group, node) !== null) return barred('GIVEN_UP');
+      return { node, eligible, code: code ?? warningAbout(view, group, node), detail };
+    }),
+  };
+}
