@@ -235,7 +235,7 @@ export const commandSchema = z.discriminatedUnion('kind', [
   }),
   // The hash of the secret whose publication proves that this epoch was torn down (`teardown-hash.ts`).
   kind('teardown-hash', { ...guard, node: name, secretHash: name, awaitsDaemon }),
-  // A node asks for one long lease, and the commit grants it (`apply-extension.ts`).
+  // A node asks for one long lease, and the commit grants it (`apply/extension.ts`).
   kind('extend', { node: name, ...extensionFields }),
   // Its guardian has acknowledged the long lease.
   kind('extension-held', { node: name, id: name }),
@@ -284,7 +284,7 @@ export const commandSchema = z.discriminatedUnion('kind', [
     collationOf: name.optional(),
     by,
   }),
-  // The commands about a mirror (`apply-mirrors.ts`).
+  // The commands about a mirror (`apply/mirrors.ts`).
   kind('mirror-create', { ...aLeg, ...mirrorFields, legIds: table(name), by }),
   kind('mirror-alone', {
     ...aLeg,
@@ -384,7 +384,7 @@ export const commandSchema = z.discriminatedUnion('kind', [
   kind('booted', { node: name, bootId: text }),
   // An operator vouches that no removed machine uses the names of this member any more.
   kind('inherit-initiators', { node: name, by }),
-  // An operator queues or cancels a reboot. The node proposes the other steps (`apply-reboot.ts`).
+  // An operator queues or cancels a reboot. The node proposes the other steps (`apply/reboot.ts`).
   kind('reboot', {
     node: name,
     step: z.enum([...rebootStepSchema.options, 'done', 'failed', 'cancelled']),

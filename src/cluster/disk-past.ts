@@ -3,7 +3,7 @@
  * The record follows the disk's identity, since a new definition may give its name to another disk.
  */
 import type { Epoch } from '../lib/ids.ts';
-import { type ApplyResult, acceptGroup, refuse } from './apply-result.ts';
+import { type ApplyResult, acceptGroup, refuse } from './apply/result.ts';
 import type { CommandOf } from './command.ts';
 import { type GroupDefinition, isSharedDisk, type ResourceDefinition } from './definition.ts';
 import { lookup } from './queries.ts';

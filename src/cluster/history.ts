@@ -1,6 +1,6 @@
 /** Writes the history. It is for people, and it forgets: what a decision needs stands in the rest of the state. */
 import type { PhaseTiming } from '../lib/phases.ts';
-import { acceptGroup, clipped, type GroupRule, type Line } from './apply-result.ts';
+import { acceptGroup, clipped, type GroupRule, type Line } from './apply/result.ts';
 import {
   type ClusterState,
   type HistoryEntry,

@@ -7,7 +7,7 @@
  */
 
 import type { NodeId } from '../lib/ids.ts';
-import { accept, type MemberRule, refuse, withMember } from './apply-result.ts';
+import { accept, type MemberRule, refuse, withMember } from './apply/result.ts';
 import { isSharedDisk } from './definition.ts';
 import { memberOf } from './queries.ts';
 import type { ClusterState, GroupState } from './state.ts';

@@ -4,7 +4,7 @@
  *
  * An edit from before `ROLLBACK_LEVEL` is never rolled back, because parts of it may have served for months.
  */
-import { acceptGroup, type GroupRule, refuse } from './apply-result.ts';
+import { acceptGroup, type GroupRule, refuse } from './apply/result.ts';
 import type { ResourceFailure } from './command.ts';
 import { optionalIn } from './critical.ts';
 import { servicesOf } from './data-past.ts';

@@ -1,6 +1,6 @@
 /**
  * What the log knows about a mirror: which of its two legs have all acknowledged writes. Only such a *current* leg may
- * serve. The rules are in `apply-mirrors.ts`. Reference: src/mirror/README.md.
+ * serve. The rules are in `apply/mirrors.ts`. Reference: src/mirror/README.md.
  */
 import { z } from 'zod';
 import type { GroupId, NodeId } from '../lib/ids.ts';

@@ -4,7 +4,7 @@
  * usual way, and an old node that comes back finds a newer key. No disk is ever left without a reservation.
  * The tombstones keep the old initiator names, or an old machine could write with its successor's registration.
  */
-import { apply } from './apply.ts';
+import { apply } from './apply/apply.ts';
 import type { Member } from './definition.ts';
 import { membersInOrder } from './queries.ts';
 import {

@@ -1,5 +1,5 @@
 /** What the cluster knows about running containers whose data would stay behind on their owner. */
-import { clipped } from './apply-result.ts';
+import { clipped } from './apply/result.ts';
 import type { GroupDefinition, ResourceDefinition } from './definition.ts';
 import { lookup } from './queries.ts';
 import type { GroupState } from './state.ts';

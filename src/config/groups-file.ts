@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import type { GroupDefinition, VolumeDefinition } from '../cluster/definition.ts';
 import type { Timeouts } from '../cluster/timing.ts';
-import type { WantedSettings } from '../cluster/wanted-settings.ts';
+import type { WantedSettings } from '../cluster/wanted/settings.ts';
 import type { NodeId } from '../lib/ids.ts';
 import { endpoint, isUnspecific, name, parseEndpoint } from '../resources/values.ts';
 import { checkClaims } from './claims.ts';

@@ -5,7 +5,7 @@
  * - An output leaves the driver. `Runtime` performs it, and replay compares it.
  */
 
-import type { Applied } from '../cluster/apply.ts';
+import type { Applied } from '../cluster/apply/apply.ts';
 import type { Command, CommandEnvelope } from '../cluster/command.ts';
 import type { Member, ResourceDefinition } from '../cluster/definition.ts';
 import type { ClusterState, HistoryEntry } from '../cluster/state.ts';

@@ -5,7 +5,7 @@
  * The daemon and the simulation use the same runtime with different worlds. Replay needs none.
  */
 
-import type { Applied } from '../cluster/apply.ts';
+import type { Applied } from '../cluster/apply/apply.ts';
 import type { Command } from '../cluster/command.ts';
 import { optionalIn } from '../cluster/critical.ts';
 import { BASE_LEVEL } from '../cluster/level.ts';

@@ -1,4 +1,6 @@
-/** The leader's rules for a group with an extended lease. It gets no new owner, which `cluster/apply.ts` enforces. */
+/**
+ * The leader's rules for a group with an extended lease. It gets no new owner, which `cluster/apply/apply.ts` enforces.
+ */
 
 import { extensionOf, groupOf, holderOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';

@@ -7,7 +7,7 @@
  * References: src/lease/README.md, "Ownership and lease"; Pacemaker's scheduler; Oxide's reconfigurator.
  */
 
-import { apply } from '../cluster/apply.ts';
+import { apply } from '../cluster/apply/apply.ts';
 import { groupOf, inMaintenance, modeOf } from '../cluster/queries.ts';
 import type { GroupState } from '../cluster/state.ts';
 import type { GroupId } from '../lib/ids.ts';

@@ -7,7 +7,7 @@
  * the leader. It holds back a new definition, a move, a restart, a standby of the node, a reboot and a failback alike.
  * It never holds back a failover, because an owner that is lost or stalled serves no client.
  */
-import { failureText } from '../cluster/apply-edits.ts';
+import { failureText } from '../cluster/apply/edits.ts';
 import { bareTimeoutOfRestart } from '../cluster/bare-timeouts.ts';
 import { unsafeRestartIn } from '../cluster/data-past.ts';
 import { fatalFailureOf } from '../cluster/level-2-edits.ts';

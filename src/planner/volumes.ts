@@ -16,7 +16,7 @@ import { ageOf, type PlannerInput } from './planner-input.ts';
 /** Nodes join one at a time, and a mount takes about a second. */
 const JOIN_GRACE_MS: Millis = 20_000;
 
-/** Null: no earlier owner can write to the group's volumes. `cluster/apply.ts` enforces this wait. */
+/** Null: no earlier owner can write to the group's volumes. `cluster/apply/apply.ts` enforces this wait. */
 export function waitForFence(state: ClusterState, group: GroupState): Wait | null {
   const [writer] = unfencedOwners(state, group);
   if (writer === undefined) return null;

@@ -9,8 +9,8 @@
  * An expulsion costs the node its mount for minutes, or a reset. So the leader waits longer than for a group's owner.
  */
 
-import { apply } from '../cluster/apply.ts';
-import { awaitedBeforeStart } from '../cluster/apply-generation.ts';
+import { apply } from '../cluster/apply/apply.ts';
+import { awaitedBeforeStart } from '../cluster/apply/volume-generation.ts';
 import type { Command, CommandOf, Evidence } from '../cluster/command.ts';
 import { groupOf, membersInOrder } from '../cluster/queries.ts';
 import type { VolumeMember, VolumeState } from '../cluster/state.ts';

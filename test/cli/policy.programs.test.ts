@@ -6,7 +6,7 @@ import { nodeFile } from '../../src/cli/doctor/doctor.ts';
 import { exitCodeOf } from '../../src/cli/exit-codes.ts';
 import { createProgram } from '../../src/cli/program.ts';
 import { FEATURE_LEVEL } from '../../src/cluster/level.ts';
-import { changesFor, tryChanges } from '../../src/cluster/wanted.ts';
+import { changesFor, tryChanges } from '../../src/cluster/wanted/wanted.ts';
 import { checkGroupsFile } from '../../src/config/groups-file.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { writerFor } from '../../src/operator/server/disclosure.ts';

@@ -1,5 +1,5 @@
 /** Clusters for tests, built by the commands that build real ones. */
-import { type Applied, apply } from '../../src/cluster/apply.ts';
+import { type Applied, apply } from '../../src/cluster/apply/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
 import type { GroupDefinition, Member, ResourceDefinition } from '../../src/cluster/definition.ts';
 import { type ClusterState, emptyState, type GroupState } from '../../src/cluster/state.ts';

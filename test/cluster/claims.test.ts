@@ -6,7 +6,7 @@ import type { GroupDefinition, ResourceDefinition } from '../../src/cluster/defi
 import { newAddressesOf } from '../../src/cluster/new-addresses.ts';
 import { DEFAULT_POLICY, type GroupPolicy } from '../../src/cluster/policy.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
-import { changesFor, tryChanges } from '../../src/cluster/wanted.ts';
+import { changesFor, tryChanges } from '../../src/cluster/wanted/wanted.ts';
 import { claimsByType } from '../tools/generate.ts';
 import { aVolume } from '../volume/a-volume.ts';
 import {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { apply } from '../../src/cluster/apply.ts';
+import { apply } from '../../src/cluster/apply/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
 import { nodeFenceOf, optionalIn } from '../../src/cluster/critical.ts';
 import {
@@ -10,7 +10,7 @@ import {
 import { editOf } from '../../src/cluster/edit.ts';
 import { newcomersOf } from '../../src/cluster/level-2-edits.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
-import { changesFor } from '../../src/cluster/wanted.ts';
+import { changesFor } from '../../src/cluster/wanted/wanted.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { whyRestartIsUnsafe } from '../../src/planner/unsafe-restart.ts';
 import { MANIFESTS } from '../../src/resources/manifests.ts';

@@ -1,7 +1,7 @@
 /** The state machine, `apply` and the files refuse more groups than a cluster carries. */
 import { expect, test } from 'vitest';
 import { type ClusterState, firstState } from '../../src/cluster/state.ts';
-import { changesFor, tryChanges } from '../../src/cluster/wanted.ts';
+import { changesFor, tryChanges } from '../../src/cluster/wanted/wanted.ts';
 import { checkGroupsFile } from '../../src/config/groups-file.ts';
 import { definition, founded } from './a-cluster.ts';
 

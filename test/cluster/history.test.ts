@@ -1,6 +1,6 @@
 /** The history is for people: idle orders do not fill it, and decisions do without it. */
 import { expect, test } from 'vitest';
-import { applyEntry } from '../../src/cluster/apply.ts';
+import { applyEntry } from '../../src/cluster/apply/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
 import { OUTAGE_LEVEL } from '../../src/cluster/level.ts';
 import { leftBehind } from '../../src/cluster/predecessor.ts';

@@ -1,4 +1,4 @@
-/** The rules of the log that came with `GENERATION_LEVEL`. `apply-mirrors.test.ts` has the older ones. */
+/** The rules of the log that came with `GENERATION_LEVEL`. `apply/mirrors.test.ts` has the older ones. */
 import { describe, expect, it } from 'vitest';
 import type { Command } from '../../src/cluster/command.ts';
 import { leastAgeOf } from '../../src/cluster/mirror.ts';

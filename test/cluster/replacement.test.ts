@@ -1,6 +1,6 @@
 /** A new machine gets the name and number of a member only after that member is gone. */
 import { expect, test } from 'vitest';
-import { apply } from '../../src/cluster/apply.ts';
+import { apply } from '../../src/cluster/apply/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
 import { applyAll, member, serving } from './a-cluster.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { apply } from '../../src/cluster/apply.ts';
+import { apply } from '../../src/cluster/apply/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
 import type { ResourceDefinition } from '../../src/cluster/definition.ts';
 import { NEW_PROGRAM_LEVEL, ROLLBACK_LEVEL } from '../../src/cluster/level.ts';
@@ -7,7 +7,7 @@ import { newAddressesOf } from '../../src/cluster/new-addresses.ts';
 import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
 import { isUnproven, nextOwnersDefinition } from '../../src/cluster/rollback.ts';
 import { type ClusterState, FORMER_LIMIT, stateSchema } from '../../src/cluster/state.ts';
-import { changesFor } from '../../src/cluster/wanted.ts';
+import { changesFor } from '../../src/cluster/wanted/wanted.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { whyRestartIsUnsafe } from '../../src/planner/unsafe-restart.ts';
 import { changed, resource } from '../owner/a-run.ts';

@@ -9,7 +9,7 @@ import {
   objectionTo,
   type Timing,
 } from '../../src/cluster/timing.ts';
-import { settingChanges } from '../../src/cluster/wanted-settings.ts';
+import { settingChanges } from '../../src/cluster/wanted/settings.ts';
 import { applyAll, founded, refusal } from './a-cluster.ts';
 
 const SHORT = { detectionMs: 200, leaseMs: 600 };

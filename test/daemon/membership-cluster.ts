@@ -5,7 +5,7 @@
  * The client's register is the revision of a group that nobody owns: each write names the revision
  * that it expects. So a write that was acknowledged and is lost shows at the very next write.
  */
-import type { Applied } from '../../src/cluster/apply.ts';
+import type { Applied } from '../../src/cluster/apply/apply.ts';
 import type { Command, MemberRole } from '../../src/cluster/command.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
 import type { NodeConfig } from '../../src/config/types.ts';

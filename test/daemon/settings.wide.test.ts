@@ -1,7 +1,7 @@
 /** Timeouts and interconnects change while a cluster on a virtual clock serves. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { DEFAULT_TIMEOUTS, deriveTimeouts, nextStep } from '../../src/cluster/timing.ts';
-import type { WantedSettings } from '../../src/cluster/wanted-settings.ts';
+import type { WantedSettings } from '../../src/cluster/wanted/settings.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { OperatorView, type OperatorViewOptions } from '../../src/operator/orders/operator-view.ts';
 import { memberOf } from '../tools/simulation/cluster.ts';

@@ -1,6 +1,6 @@
 /** An edit during the short wait, while the old owner hangs and still answers on its address. */
 import { expect, it, onTestFinished } from 'vitest';
-import { changesFor } from '../../src/cluster/wanted.ts';
+import { changesFor } from '../../src/cluster/wanted/wanted.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { changed, resource } from '../owner/a-run.ts';
 import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';

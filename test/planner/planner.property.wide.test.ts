@@ -6,7 +6,7 @@
  */
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { apply } from '../../src/cluster/apply.ts';
+import { apply } from '../../src/cluster/apply/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
 import { nextLookMs } from '../../src/planner/next-look.ts';

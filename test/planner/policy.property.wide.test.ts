@@ -4,7 +4,7 @@
  */
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { apply } from '../../src/cluster/apply.ts';
+import { apply } from '../../src/cluster/apply/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
 import { DEFAULT_POLICY, type GroupPolicy, policyOf } from '../../src/cluster/policy.ts';
 import type { ClusterState, GroupState } from '../../src/cluster/state.ts';

@@ -1,6 +1,6 @@
 /** A group whose owner has found that it would not start again stays, unless that owner serves nobody. */
 import { describe, expect, it } from 'vitest';
-import { apply } from '../../src/cluster/apply.ts';
+import { apply } from '../../src/cluster/apply/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
 import { CONTAINER_LEVEL, isTooNew, PROGRAM_LEVEL } from '../../src/cluster/level.ts';
 import { policyOf } from '../../src/cluster/policy.ts';

@@ -1,6 +1,6 @@
 /** Says how far each group and volume has followed an order. `await-result.ts` waits for these goals. */
 
-import { failureText } from '../../cluster/apply-edits.ts';
+import { failureText } from '../../cluster/apply/edits.ts';
 import type { Mode, ResourceFailure, ResourceVerb } from '../../cluster/command.ts';
 import { STORAGE_TYPES } from '../../cluster/definition.ts';
 import { exceptFor } from '../../cluster/rollback.ts';

@@ -3,7 +3,7 @@
  * A log of release 0.2.0 may still begin with definitions at that level, also with refused ones. Its replay must give
  * the same state on every node, so this rule and its spellings must never change.
  */
-import { type Refused, refuse } from '../apply-result.ts';
+import { type Refused, refuse } from '../apply/result.ts';
 import type { Command } from '../command.ts';
 import type { GroupDefinition, VolumeDefinition } from '../definition.ts';
 import type { ClusterState } from '../state.ts';

@@ -4,7 +4,7 @@
  * A conflict that the state has already is no reason to refuse. Feature level 1 accepted conflicts, and an upgraded
  * cluster must still be able to change those groups, and to take up their pending definitions.
  */
-import { type Refused, refuse } from '../apply-result.ts';
+import { type Refused, refuse } from '../apply/result.ts';
 import type { Command } from '../command.ts';
 import { formerDefinitions } from '../edit.ts';
 import { membersInOrder } from '../queries.ts';

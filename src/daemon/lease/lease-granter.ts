@@ -7,7 +7,7 @@
  *
  * The rules are in `lease/lease-ledger.ts`. Reference: src/lease/README.md, "Ownership and lease".
  */
-import { apply } from '../../cluster/apply.ts';
+import { apply } from '../../cluster/apply/apply.ts';
 import type { Command } from '../../cluster/command.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import { nextStep } from '../../cluster/timing.ts';

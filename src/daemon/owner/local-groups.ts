@@ -6,7 +6,7 @@
  * each other group back (OWNER_RESTARTED), and the leader assigns a new epoch.
  */
 
-import { hasRebooted } from '../../cluster/apply-reboot.ts';
+import { hasRebooted } from '../../cluster/apply/reboot.ts';
 import { type Command, groupNamedBy } from '../../cluster/command.ts';
 import { powerDutyOf } from '../../cluster/power-duty.ts';
 import { groupOf, unmanagedIn } from '../../cluster/queries.ts';

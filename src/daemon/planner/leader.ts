@@ -6,7 +6,7 @@
  * owner. A change of leader moves no group.
  */
 
-import type { Applied } from '../../cluster/apply.ts';
+import type { Applied } from '../../cluster/apply/apply.ts';
 import { type Command, groupNamedBy } from '../../cluster/command.ts';
 import { groupCount } from '../../cluster/queries.ts';
 import { soonMs } from '../../cluster/timing.ts';

@@ -5,7 +5,7 @@
  *
  * A check that fails or is late refuses nothing, because a restart may be the remedy for that.
  */
-import { clipped } from '../../cluster/apply-result.ts';
+import { clipped } from '../../cluster/apply/result.ts';
 import { criticalIn } from '../../cluster/critical.ts';
 import { withDataOfDefinition } from '../../cluster/data-past.ts';
 import type { GroupDefinition, ResourceDefinition } from '../../cluster/definition.ts';

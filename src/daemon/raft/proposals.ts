@@ -18,7 +18,7 @@
  *
  * Reference: Raft thesis §6.3.
  */
-import type { Applied } from '../../cluster/apply.ts';
+import type { Applied } from '../../cluster/apply/apply.ts';
 import { encodeEnvelope } from '../../cluster/codec.ts';
 import type { Command, CommandEnvelope } from '../../cluster/command.ts';
 import { HISTORY_LIMIT } from '../../cluster/state.ts';

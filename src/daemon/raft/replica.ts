@@ -5,7 +5,7 @@
  * An unreadable entry stops the process with CORRUPT_ENTRY. Skipping it would split the replicas.
  */
 
-import { apply, applyEntry } from '../../cluster/apply.ts';
+import { apply, applyEntry } from '../../cluster/apply/apply.ts';
 import { type Corrupt, decodeEnvelope, decodeState, encodeState } from '../../cluster/codec.ts';
 import type { Command } from '../../cluster/command.ts';
 import { linesOf } from '../../cluster/history.ts';

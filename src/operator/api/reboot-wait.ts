@@ -1,6 +1,6 @@
 /** Says what the reboot of a node waits for. The node acts on the answer, and `holdfast reboot` prints it. */
 
-import { groupsToMove, rebootingNode } from '../../cluster/apply-reboot.ts';
+import { groupsToMove, rebootingNode } from '../../cluster/apply/reboot.ts';
 import { memberOf, modeOf } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import { allVolumes, groupsOn, membershipOf, unwantedOn } from '../../cluster/volume-queries.ts';

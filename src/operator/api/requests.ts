@@ -10,7 +10,7 @@ import {
 } from '../../cluster/command.ts';
 import { volumeDefinitionSchema } from '../../cluster/definition.ts';
 import { timeoutsSchema } from '../../cluster/timing.ts';
-import type { Wanted } from '../../cluster/wanted.ts';
+import type { Wanted } from '../../cluster/wanted/wanted.ts';
 import { cursorSchema, growFields } from '../../mesh/question.ts';
 
 const HOUR_MS = 3_600_000;

@@ -4,7 +4,7 @@
  * This file places no group: it repeats the reasons that the leader committed, and the planner's verdict on each node.
  */
 
-import { failureText } from '../../cluster/apply-edits.ts';
+import { failureText } from '../../cluster/apply/edits.ts';
 import { exceptFor } from '../../cluster/rollback.ts';
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { durationText } from '../../lib/duration.ts';

@@ -5,7 +5,7 @@
  *
  * It does not format. That takes longer than a request, so the command line does it (`disks/mirror-create.ts`).
  */
-import { apply } from '../../cluster/apply.ts';
+import { apply } from '../../cluster/apply/apply.ts';
 import type { Command, CommandOf } from '../../cluster/command.ts';
 import type { GroupDefinition } from '../../cluster/definition.ts';
 import { ENCRYPTION_LEVEL, GENERATION_LEVEL } from '../../cluster/level.ts';

@@ -5,7 +5,7 @@
  * becomes a `command` event, and waits until the command is applied.
  */
 
-import { dependentsOf } from '../../cluster/apply-edits.ts';
+import { dependentsOf } from '../../cluster/apply/edits.ts';
 import { checkCommand } from '../../cluster/codec.ts';
 import type { Command } from '../../cluster/command.ts';
 import { servicesOf } from '../../cluster/data-past.ts';
@@ -25,7 +25,7 @@ import {
 } from '../../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../../cluster/state.ts';
 import { volumeOf } from '../../cluster/volume-queries.ts';
-import { type Change, changesFor, tryChanges } from '../../cluster/wanted.ts';
+import { type Change, changesFor, tryChanges } from '../../cluster/wanted/wanted.ts';
 import { isWitnessAddress } from '../../cluster/witness-address.ts';
 import type { News } from '../../daemon/effects.ts';
 import { aliveIn } from '../../daemon/members/membership-reconciler.ts';

@@ -1,6 +1,6 @@
 /**
  * Takes this machine through a reboot that an operator has asked for. Each step is committed before it is taken
- * (`cluster/apply-reboot.ts`). So the reboot goes on without the command that began it, and the next daemon ends it.
+ * (`cluster/apply/reboot.ts`). So the reboot goes on without the command that began it, and the next daemon ends it.
  */
 
 import type { CommandOf } from '../../cluster/command.ts';

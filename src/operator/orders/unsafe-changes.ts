@@ -3,7 +3,7 @@
  * find that out too, but only at the next start, and the group would stay down until somebody corrects the cause.
  */
 
-import { dependentsOf } from '../../cluster/apply-edits.ts';
+import { dependentsOf } from '../../cluster/apply/edits.ts';
 import { bareTimeoutOfRestart } from '../../cluster/bare-timeouts.ts';
 import { KINDS } from '../../cluster/claims/kinds.ts';
 import { claimsIn } from '../../cluster/claims/rule.ts';
@@ -18,7 +18,7 @@ import { groupOf } from '../../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../../cluster/state.ts';
 import { containersOf } from '../../cluster/stranded-data.ts';
 import { runDefinition } from '../../cluster/up-to.ts';
-import type { Change } from '../../cluster/wanted.ts';
+import type { Change } from '../../cluster/wanted/wanted.ts';
 import { callAgent } from '../../daemon/owner/io/call-agent.ts';
 import { contextOf } from '../../daemon/owner/owned-group.ts';
 import type { Runtime } from '../../daemon/runtime.ts';

@@ -2,7 +2,7 @@
  * Says why a group is not served; empty if it is served. The leader takes the reason from its last plan.
  * A follower applies the planner's rules to its own view.
  */
-import { failureText } from '../../cluster/apply-edits.ts';
+import { failureText } from '../../cluster/apply/edits.ts';
 import { fatalFailureOf } from '../../cluster/level-2-edits.ts';
 import { extensionOf, inMaintenance, modeOf } from '../../cluster/queries.ts';
 import type { GroupState } from '../../cluster/state.ts';

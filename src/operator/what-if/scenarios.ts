@@ -3,7 +3,7 @@
  * `db moves to node3`. Each changes what a leader would see, or what is committed.
  */
 
-import { apply } from '../../cluster/apply.ts';
+import { apply } from '../../cluster/apply/apply.ts';
 import type { Command, Evidence } from '../../cluster/command.ts';
 import { groupOf, memberOf } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';

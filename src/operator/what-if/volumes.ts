@@ -1,5 +1,5 @@
 /** Volumes in a prediction: the members that live do as they are told, and each recovery succeeds. */
-import { apply } from '../../cluster/apply.ts';
+import { apply } from '../../cluster/apply/apply.ts';
 import type { Command, MemberReport } from '../../cluster/command.ts';
 import type { ClusterState, VolumeMember, VolumeState } from '../../cluster/state.ts';
 import { allVolumes, membershipOf, volumeOf } from '../../cluster/volume-queries.ts';

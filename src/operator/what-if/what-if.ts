@@ -4,7 +4,7 @@
  * A thousand groups take a second or more. So the asking process computes this, and never a daemon.
  */
 
-import { apply } from '../../cluster/apply.ts';
+import { apply } from '../../cluster/apply/apply.ts';
 import type { Command } from '../../cluster/command.ts';
 import { groupOf, membersInOrder } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';

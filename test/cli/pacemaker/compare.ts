@@ -5,10 +5,10 @@
 
 import { unreadable } from '../../../src/cli/pacemaker/element.ts';
 import type { Imported } from '../../../src/cli/pacemaker/translate.ts';
-import { apply } from '../../../src/cluster/apply.ts';
+import { apply } from '../../../src/cluster/apply/apply.ts';
 import type { Command } from '../../../src/cluster/command.ts';
 import { emptyState } from '../../../src/cluster/state.ts';
-import { changesFor } from '../../../src/cluster/wanted.ts';
+import { changesFor } from '../../../src/cluster/wanted/wanted.ts';
 import type { NodeView } from '../../../src/detector/view.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
 import { whatIf } from '../../../src/operator/what-if/what-if.ts';

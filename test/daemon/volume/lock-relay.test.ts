@@ -1,6 +1,6 @@
 /** Relays, the state machine and model kernels. Daemons crash, replicas lag, and the log repeats and loses commands. */
 import { expect, it } from 'vitest';
-import { apply } from '../../../src/cluster/apply.ts';
+import { apply } from '../../../src/cluster/apply/apply.ts';
 import type { Command } from '../../../src/cluster/command.ts';
 import {
   type ClusterState,

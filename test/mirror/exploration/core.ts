@@ -3,7 +3,7 @@
  *
  * The time is always 0. So each wait lasts until the move "time passes", and the back-off does not grow.
  */
-import { applyEntry } from '../../../src/cluster/apply.ts';
+import { applyEntry } from '../../../src/cluster/apply/apply.ts';
 import type { Command } from '../../../src/cluster/command.ts';
 import type { ClusterState } from '../../../src/cluster/state.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';

@@ -1,6 +1,6 @@
 /** What the bearer of an invitation is told, on the real state machine: in time, late, twice, in doubt. */
 import { beforeEach, describe, expect, test } from 'vitest';
-import { type Applied, apply } from '../../../src/cluster/apply.ts';
+import { type Applied, apply } from '../../../src/cluster/apply/apply.ts';
 import type { Command } from '../../../src/cluster/command.ts';
 import type { ClusterState } from '../../../src/cluster/state.ts';
 import type { NodeConfig } from '../../../src/config/types.ts';

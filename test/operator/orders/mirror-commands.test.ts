@@ -1,6 +1,6 @@
 /** What the daemon checks and does for `holdfast mirror`. */
 import { describe, expect, it } from 'vitest';
-import { withStaleLegs } from '../../../src/cluster/apply-mirrors.ts';
+import { withStaleLegs } from '../../../src/cluster/apply/mirrors.ts';
 import { BASE_LEVEL } from '../../../src/cluster/level.ts';
 import { currentLegs } from '../../../src/cluster/mirror.ts';
 import { labelOf } from '../../../src/mirror/label.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import type { ClusterState } from '../../../src/cluster/state.ts';
-import { changesFor } from '../../../src/cluster/wanted.ts';
+import { changesFor } from '../../../src/cluster/wanted/wanted.ts';
 import type { Runtime } from '../../../src/daemon/runtime.ts';
 import { refuseUnsafeChanges } from '../../../src/operator/orders/unsafe-changes.ts';
 import { applyAll, assign, founded } from '../../cluster/a-cluster.ts';

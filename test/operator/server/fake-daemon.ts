@@ -4,7 +4,7 @@
  */
 
 import { firstTiming } from '../../../src/cluster/timing.ts';
-import { changesFor } from '../../../src/cluster/wanted.ts';
+import { changesFor } from '../../../src/cluster/wanted/wanted.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
 import { verdictOf } from '../../../src/operator/api/alerts.ts';
 import type {

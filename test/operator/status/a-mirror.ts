@@ -1,5 +1,5 @@
 /** The commands of a mirror on the real rules of the log, with disks that are only values. */
-import { apply } from '../../../src/cluster/apply.ts';
+import { apply } from '../../../src/cluster/apply/apply.ts';
 import type { Command } from '../../../src/cluster/command.ts';
 import type { GroupDefinition, ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { FEATURE_LEVEL } from '../../../src/cluster/level.ts';

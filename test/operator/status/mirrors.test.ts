@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { disarm, move, setMode } from '../../../src/cli/groups/act.ts';
 import { groupsFollowFile } from '../../../src/cli/groups/goals.ts';
 import { renderGroupsAlone } from '../../../src/cli/render/status.ts';
-import { withStaleLegs } from '../../../src/cluster/apply-mirrors.ts';
+import { withStaleLegs } from '../../../src/cluster/apply/mirrors.ts';
 import type { ClusterState } from '../../../src/cluster/state.ts';
 import {
   LONGEST_REPORT_DETAIL,

@@ -1,6 +1,6 @@
 /** All that can happen to an owner. A fault that lasts returns the function that ends it. */
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
-import { changesFor } from '../../../src/cluster/wanted.ts';
+import { changesFor } from '../../../src/cluster/wanted/wanted.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
 import { groupsThatAreDown } from '../../../src/operator/status/status.ts';
 import { setMode } from '../simulation/faults/operators.ts';

@@ -4,7 +4,7 @@ import type { Command } from '../../../src/cluster/command.ts';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { FEATURE_LEVEL } from '../../../src/cluster/level.ts';
 import { groupOf } from '../../../src/cluster/queries.ts';
-import { changesFor } from '../../../src/cluster/wanted.ts';
+import { changesFor } from '../../../src/cluster/wanted/wanted.ts';
 import { checkNextStart } from '../../../src/daemon/questions/next-start.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { clusterStatus } from '../../../src/operator/status/status.ts';

@@ -1,6 +1,6 @@
 /** Every history of a volume in the small scopes. `npm run explore:volume -- --long` has the others, and the rules. */
 import { expect, it } from 'vitest';
-import { apply } from '../../../src/cluster/apply.ts';
+import { apply } from '../../../src/cluster/apply/apply.ts';
 import { MemberRun } from '../../../src/volume/member-run.ts';
 import { planVolumes } from '../../../src/volume/plan.ts';
 import { explore } from './explorer.ts';

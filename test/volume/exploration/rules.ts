@@ -11,7 +11,7 @@ export type Rule = {
   readonly harm: Harm;
 };
 
-const LOG = 'cluster/apply-generation.ts';
+const LOG = 'cluster/apply/volume-generation.ts';
 const RUN = 'volume/member-run.ts';
 
 export const RULES: readonly Rule[] = [
@@ -170,8 +170,8 @@ export async function protocolWithout(rule: Rule | null): Promise<Protocol> {
     },
   });
   const load = (file: string) => import(/* @vite-ignore */ `../../../src/${file}${query}`);
-  const modules = await Promise.all(['cluster/apply.ts', 'volume/plan.ts', RUN].map(load)).finally(
-    () => hooks.deregister(),
-  );
+  const modules = await Promise.all(
+    ['cluster/apply/apply.ts', 'volume/plan.ts', RUN].map(load),
+  ).finally(() => hooks.deregister());
   return Object.assign({}, ...modules);
 }

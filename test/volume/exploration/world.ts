@@ -1,5 +1,5 @@
 /** A world of the exploration: the committed state, and for each machine its daemon, its kernel and its key. */
-import type { apply } from '../../../src/cluster/apply.ts';
+import type { apply } from '../../../src/cluster/apply/apply.ts';
 import type { Command } from '../../../src/cluster/command.ts';
 import type { ClusterState, VolumeState } from '../../../src/cluster/state.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';

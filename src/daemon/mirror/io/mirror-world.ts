@@ -1,5 +1,5 @@
 /** What the mirrors of a node need from the runtime. */
-import type { Applied } from '../../../cluster/apply.ts';
+import type { Applied } from '../../../cluster/apply/apply.ts';
 import type { Command } from '../../../cluster/command.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis, NodeId } from '../../../lib/ids.ts';

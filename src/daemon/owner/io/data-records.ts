@@ -1,7 +1,7 @@
 /** Gives an agent the port `DataRecords`. It reads this node's replica, and proposes records in the action's epoch. */
-import type { Applied } from '../../../cluster/apply.ts';
-import { pinOf } from '../../../cluster/apply-images.ts';
-import { clipped } from '../../../cluster/apply-result.ts';
+import type { Applied } from '../../../cluster/apply/apply.ts';
+import { pinOf } from '../../../cluster/apply/images.ts';
+import { clipped } from '../../../cluster/apply/result.ts';
 import type { Command } from '../../../cluster/command.ts';
 import { expectedData, unsafeRestartIn } from '../../../cluster/data-past.ts';
 import { namesOf } from '../../../cluster/dependencies.ts';

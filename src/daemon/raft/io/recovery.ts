@@ -12,7 +12,7 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { apply } from '../../../cluster/apply.ts';
+import { apply } from '../../../cluster/apply/apply.ts';
 import {
   decodeEnvelope,
   decodeState,

@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest';
-import type { Applied } from '../../../../src/cluster/apply.ts';
+import type { Applied } from '../../../../src/cluster/apply/apply.ts';
 import type { Command } from '../../../../src/cluster/command.ts';
 import {
   BASE_LEVEL,

@@ -11,7 +11,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { apply } from '../../../../src/cluster/apply.ts';
+import { apply } from '../../../../src/cluster/apply/apply.ts';
 import { encodeEnvelope, encodeState } from '../../../../src/cluster/codec.ts';
 import type { Command } from '../../../../src/cluster/command.ts';
 import { emptyState } from '../../../../src/cluster/state.ts';

@@ -5,7 +5,7 @@
  *
  * There is no Raft in it: who leads, and what is committed, is what the scenario says.
  */
-import { apply } from '../../../../src/cluster/apply.ts';
+import { apply } from '../../../../src/cluster/apply/apply.ts';
 import type { Command } from '../../../../src/cluster/command.ts';
 import type { GroupDefinition, Member } from '../../../../src/cluster/definition.ts';
 import { groupOf } from '../../../../src/cluster/queries.ts';

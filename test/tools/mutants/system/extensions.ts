@@ -9,7 +9,7 @@ const unnoticed = { scenario: 'unnoticed work', within: 2 } as const;
 export const EXTENSIONS: readonly SystemMutant[] = [
   {
     name: 'extension-not-honoured',
-    file: 'src/cluster/apply.ts',
+    file: 'src/cluster/apply/apply.ts',
     find: 'extensionOf(state, group) !== null',
     replace: 'false',
     also: [

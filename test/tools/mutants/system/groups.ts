@@ -112,7 +112,7 @@ export const GROUPS: readonly SystemMutant[] = [
   },
   {
     name: 'maintenance-moves-groups',
-    file: 'src/cluster/apply-ownership.ts',
+    file: 'src/cluster/apply/ownership.ts',
     find: "  if (inMaintenance(state, group)) return refuse('IN_MAINTENANCE', command.group);\n",
     replace: '',
     breaks: 'failover, invariant 2: under maintenance a running group stays',
@@ -151,7 +151,7 @@ export const GROUPS: readonly SystemMutant[] = [
   },
   {
     name: 'claims-are-not-compared',
-    file: 'src/cluster/apply.ts',
+    file: 'src/cluster/apply/apply.ts',
     find: 'state.level < BASE_LEVEL',
     replace: 'state.level < Infinity',
     breaks: 'Claims, invariant 1: no command adds a conflict',

@@ -1,7 +1,7 @@
 /** Who owns what, as it is committed: src/cluster. */
 import type { SystemMutant } from './system-mutant.ts';
 
-const ownership = 'src/cluster/apply-ownership.ts';
+const ownership = 'src/cluster/apply/ownership.ts';
 
 export const OWNERSHIP: readonly SystemMutant[] = [
   {

@@ -1,7 +1,7 @@
 /** Which machine a power fence switches off, and what may start after it. */
 import type { SystemMutant } from './system-mutant.ts';
 
-const ownership = 'src/cluster/apply-ownership.ts';
+const ownership = 'src/cluster/apply/ownership.ts';
 const executor = 'src/daemon/owner/io/executor.ts';
 
 export const POWER: readonly SystemMutant[] = [

@@ -4,7 +4,7 @@ import type { SystemMutant } from './system-mutant.ts';
 export const VOLUMES: readonly SystemMutant[] = [
   {
     name: 'members-start-without-a-fence',
-    file: 'src/cluster/apply-generation.ts',
+    file: 'src/cluster/apply/volume-generation.ts',
     find: 'fencer: fencerOf(volume, evidence.observer),',
     replace: 'fencer: null,',
     breaks: 'Volumes: the disk refuses the dead before their locks go to others',
@@ -13,7 +13,7 @@ export const VOLUMES: readonly SystemMutant[] = [
   },
   {
     name: 'first-joiner-does-not-fence',
-    file: 'src/cluster/apply-generation.ts',
+    file: 'src/cluster/apply/volume-generation.ts',
     find: '!isFirst && gone',
     replace: 'isFirst || gone',
     breaks: 'Volumes: after the death of all members, the first joiner fences',
@@ -31,7 +31,7 @@ export const VOLUMES: readonly SystemMutant[] = [
   },
   {
     name: 'dead-member-counts-as-left',
-    file: 'src/cluster/apply-generation.ts',
+    file: 'src/cluster/apply/volume-generation.ts',
     find: "isDead: status !== 'left',",
     replace: 'isDead: false,',
     breaks: 'Volumes: the locks of a member go to others only after its unmount or its fence',
@@ -121,7 +121,7 @@ export const VOLUMES: readonly SystemMutant[] = [
   },
   {
     name: 'extended-member-is-expelled',
-    file: 'src/cluster/apply-generation.ts',
+    file: 'src/cluster/apply/volume-generation.ts',
     find: 'mayBeUsed && extensionOfNode(state, node) !== null',
     replace: 'false',
     breaks: 'Volumes: a member stays while its extension stands',
@@ -139,7 +139,7 @@ export const VOLUMES: readonly SystemMutant[] = [
   },
   {
     name: 'expelled-from-one-volume-only',
-    file: 'src/cluster/apply-generation.ts',
+    file: 'src/cluster/apply/volume-generation.ts',
     find: '? state : failedEverywhere(state, command)',
     replace: '? state : state',
     breaks: 'Volumes: a node that is expelled from one volume is expelled from all',
@@ -202,7 +202,7 @@ export const VOLUMES: readonly SystemMutant[] = [
   },
   {
     name: 'file-locks-of-the-dead-stay',
-    file: 'src/cluster/apply-generation.ts',
+    file: 'src/cluster/apply/volume-generation.ts',
     find: '...volume, ...freed,',
     replace: '...volume,',
     breaks: 'Volumes: a new generation frees the fcntl locks of the dead',

@@ -3,7 +3,7 @@
  * tools. An edit may fail on every node. An optional resource may die, or be unable to start and to stop.
  */
 import type { ResourceDefinition } from '../../../../src/cluster/definition.ts';
-import { changesFor } from '../../../../src/cluster/wanted.ts';
+import { changesFor } from '../../../../src/cluster/wanted/wanted.ts';
 import { groupsThatAreDown } from '../../../../src/operator/status/status.ts';
 import type { Fault } from '../faults.ts';
 import type { Machine } from '../machine.ts';
