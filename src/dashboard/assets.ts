@@ -14,7 +14,8 @@ const BESIDE = new URL('./web/', import.meta.url);
 const ROOT = existsSync(BESIDE) ? BESIDE : new URL('../', import.meta.url);
 
 /** The paths that may be served. Each is also the file's path below the root. */
-const SHARED = /^\/(dashboard\/page|operator\/explain(?:\/chart)?|lib)\/[a-z-]+\.(ts|css)$/;
+const SHARED =
+  /^\/(dashboard\/page|operator\/explain(?:\/chart)?|lib(?:\/problems)?)\/[a-z-]+\.(ts|css)$/;
 const TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
   '.css': 'text/css; charset=utf-8',

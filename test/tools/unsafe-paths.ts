@@ -11,8 +11,7 @@ type Source = { readonly path: string; readonly text: string };
 /** They provide the operations. */
 const PROVIDERS = /^src\/linux\/(files|descriptors|host\/(path-walk|trusted-path))\.ts$/;
 /** They only tell an operator about commands. */
-const ADVICE =
-  /^src\/(lib\/problems\.ts|cli\/(doctor\/|guesses|groups\/recipes)|dashboard\/page\/)/;
+const ADVICE = /^src\/(lib\/problems\/|cli\/(doctor\/|guesses|groups\/recipes)|dashboard\/page\/)/;
 /** Their `setup` runs each command as the service's user, unless they ask for `asRoot`. */
 const WITH_OWN_USER = /^src\/resources\/services\/(postgresql|mariadb|mysql|mysql-family|redis)\//;
 

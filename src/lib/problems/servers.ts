@@ -1,0 +1,93 @@
+/** The problem codes about the servers that Holdfast sets up itself. */
+import type { ProblemTable } from './table.ts';
+
+export const SERVERS = {
+  SERVICE_DATA_MISSING: {
+    cause: "the service's data is missing, and Holdfast initializes a data directory only once",
+    remedy:
+      'bring the data back and run `holdfast cleanup GROUP`, or start over with `holdfast data accept GROUP --empty`',
+    lasts: true,
+  },
+  SERVICE_DATA_DIFFERENT: {
+    cause: 'the directory contains a different data set from the one that the service last ran on',
+    remedy:
+      'check the disk and `directory`; after a restore or an upgrade, run `holdfast data accept GROUP`',
+    lasts: true,
+  },
+  SERVICE_DATA_UNSUITABLE: {
+    cause: 'the service cannot safely use the data in its directory',
+    remedy:
+      'convert the data as the message and docs/migrate.md describe, and run `holdfast cleanup GROUP`',
+    lasts: true,
+  },
+  SERVICE_DATA_LOCAL: {
+    cause: "some of the service's data is on a local disk and would not move with the group",
+    remedy:
+      'move the data to a file system of the group, correct the setting or link, and run `holdfast cleanup GROUP`',
+    lasts: true,
+  },
+  SERVICE_REPLACES_DATA: {
+    cause: 'a setting makes the service discard its latest writes at a start, so no node starts it',
+    remedy:
+      'remove the setting, and run `holdfast cleanup GROUP` if the group is down; see docs/service-data.md',
+    lasts: true,
+  },
+  SERVICE_WITHOUT_LOGIN: {
+    cause:
+      'the service admits clients without a login, and only Holdfast makes it listen on the floating address',
+    remedy:
+      "require a login, or name that address in the service's own settings; see docs/service-data.md",
+    lasts: true,
+  },
+  RESTART_UNSAFE: {
+    cause:
+      'the group still runs, but would stay down or lose data after a stop, so it does not move',
+    remedy: 'fix what `holdfast why GROUP` names; `holdfast stop GROUP` stops the group anyway',
+  },
+  SERVICE_RUNNING: {
+    cause: 'the service is running, and its data can be replaced only while it is stopped',
+    remedy:
+      'check its `directory`; to replace the data, first run `holdfast maintenance --group GROUP --up-to FILESYSTEM`',
+  },
+  SERVICE_SETUP_FAILED: {
+    cause: 'a step that sets up or checks the service has failed',
+    remedy: 'read the message, and check the settings of the service and the owners of its files',
+  },
+  SERVICE_VERSION_UNFIT: {
+    cause: "this node lacks the program or the version that the service's data requires",
+    remedy:
+      'install that version; to upgrade the data, stop the service and run `holdfast data accept GROUP`',
+  },
+  SERVICE_COLLATION_DIFFERS: {
+    cause:
+      "this node sorts text by other rules than the database's indexes, so queries would miss rows",
+    remedy:
+      'use a node with the same glibc and ICU, or run `holdfast data accept GROUP --collation NODE` and REINDEX',
+    lasts: true,
+  },
+  SERVICE_NEED_MISSING: {
+    cause: "this node lacks a locale, a library or a file that the service's data use",
+    remedy: 'install it on this node; until then, only a failover brings the group here',
+  },
+  SERVICE_NEED_MISSING_TOO: {
+    cause:
+      "like the owner, this node lacks a locale or a library that a part of the service's data uses",
+    remedy: 'install it on every node',
+  },
+  SERVICE_SHADOWED: {
+    cause:
+      "another server answers the clients on the owner that use the service's usual socket or localhost",
+    remedy:
+      "stop and disable the other server, or change the service's socket and addresses; see docs/recipes.md",
+  },
+  SERVICE_ACCOUNT_UNFIT: {
+    cause:
+      'an account that owns files of the service is missing on this node, or has a different uid or gid',
+    remedy:
+      'give the account the same uid and gid on all nodes (`usermod -u`, `groupmod -g`); see docs/service-data.md',
+  },
+  RECOVERY_FAILED: {
+    cause: 'the recovery command of an application failed, so the application does not start',
+    remedy: 'read its output in the log file of the application',
+  },
+} as const satisfies ProblemTable;
