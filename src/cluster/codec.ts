@@ -60,6 +60,14 @@ export function decodeState(bytes: Uint8Array): Result<ClusterState, Corrupt> {
   return unwrap(stateSchema, bytes, 'state');
 }
 
+/** MessagePack's first byte for an array of two. A small number after it is one byte. */
+const PAIR = 0x92;
+
+/** The format of an encoded entry or snapshot, without decoding the rest. Null for other bytes. */
+export function formatOf([first, second]: Uint8Array): number | null {
+  return first === PAIR && second !== undefined && second <= FEATURE_LEVEL ? second : null;
+}
+
 function assertReadable(read: Result<unknown, { code: string; detail: string }>): void {
   assert(read.ok, read.ok ? '' : `cannot encode: ${read.error.detail}`);
 }

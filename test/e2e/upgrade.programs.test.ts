@@ -1,7 +1,7 @@
 /**
  * From the pinned commit to this one, node by node, while clients write: nothing moves that need not
- * move, every command is understood while both run side by side, and nothing is lost. And back: what a
- * later release has written is refused in words, and left as it is.
+ * move, every command is understood while both run side by side, and nothing is lost. And back: a node
+ * returns to its earlier release until the last member is upgraded. After that, the earlier release refuses the data.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -32,6 +32,7 @@ vi.setConfig({ testTimeout: LIMIT_MS * 2, hookTimeout: LIMIT_MS });
 const place = suiteScratch('holdfast-releases-');
 let cluster: EmbeddedCluster;
 let load: Load;
+let previous: string;
 
 beforeAll(async () => {
   cluster = await workspace({ timeouts: PATIENT_TIMEOUTS });
@@ -85,12 +86,32 @@ async function everyCommand(node: string): Promise<void> {
 }
 
 test('three of the previous release serve', async () => {
-  const previous = layPrevious(join(place, 'previous'));
+  previous = layPrevious(join(place, 'previous'));
   await cluster.start(previous);
   load = cluster.load();
   await calmOf(cluster);
   for (const node of NODES) expect(programOf(node)).toBe(previous);
   await load.waitForAcknowledged(ANSWERS, PATIENCE_MS);
+});
+
+test('one node tries this release, serves the group, and goes back', async () => {
+  const { owner } = await calmOf(cluster);
+  const [node = ''] = NODES.filter((other) => other !== owner);
+  const moveTo = async (target: string): Promise<void> => {
+    const moved = await on(node, 'move', GROUP, target);
+    expect(moved.status, moved.stderr).toBe(EXIT.ok);
+    expect((await calmOf(cluster)).owner).toBe(target);
+    await load.waitForAcknowledged(ANSWERS, PATIENCE_MS);
+  };
+  await replace(node, HOLDFAST);
+  await calmOf(cluster);
+  await moveTo(node);
+  await moveTo(owner);
+  await replace(node, previous);
+  expect(programOf(node)).toBe(previous);
+  await calmOf(cluster);
+  await moveTo(node);
+  expect((await on(node, 'group', 'unmove', GROUP)).status).toBe(EXIT.ok);
 });
 
 test('who owns nothing is replaced without anybody noticing', async () => {
@@ -129,10 +150,23 @@ test('the owner hands over in order, once, and nothing is lost', async () => {
   expect(await load.verify()).toMatchObject({ ok: true, lost: 0, phantom: 0 });
 });
 
-test('what a later release has written is refused in words, and not touched', async () => {
+test('a command of the next feature level is refused until the last member is upgraded', async () => {
+  const later = layLater(join(place, 'later'));
+  const [upgraded = ''] = NODES;
+  await replace(upgraded, later);
+  const unmove = (): Promise<Ended> => on(upgraded, 'group', 'unmove', GROUP);
+  for (const node of NODES.filter((other) => other !== upgraded)) {
+    await calmOf(cluster);
+    expect((await unmove()).stderr).toContain('FEATURE_LEVEL_LOW');
+    await replace(node, later);
+  }
+  await expect.poll(async () => (await unmove()).status, { timeout: PATIENCE_MS }).toBe(EXIT.ok);
+  await calmOf(cluster);
+});
+
+test('after the last upgrade, the data are refused in words, and not touched', async () => {
   const { owner } = await calmOf(cluster);
   const [node = ''] = NODES.filter((other) => other !== owner);
-  await replace(node, layLater(join(place, 'later')));
   const later = cluster.daemon(node);
   later.kill('SIGTERM');
   expect(await endOf(later), cluster.logOf(node)).toBe(0);
@@ -151,18 +185,4 @@ test('what a later release has written is refused in words, and not touched', as
   // The others serve on, and the later release takes its data up again.
   cluster.startDaemon(node, join(place, 'later/src/holdfast.js'));
   await cluster.rejoined(node);
-});
-
-test('a command of the next feature level is refused until the last member is upgraded', async () => {
-  const later = join(place, 'later/src/holdfast.js');
-  const upgraded =
-    NODES.find((node) => programOf(node) === later) ?? expect.fail('none is upgraded');
-  const unmove = (): Promise<Ended> => on(upgraded, 'group', 'unmove', GROUP);
-  for (const node of NODES.filter((other) => other !== upgraded)) {
-    await calmOf(cluster);
-    expect((await unmove()).stderr).toContain('FEATURE_LEVEL_LOW');
-    await replace(node, later);
-  }
-  await expect.poll(async () => (await unmove()).status, { timeout: PATIENCE_MS }).toBe(EXIT.ok);
-  await calmOf(cluster);
 });

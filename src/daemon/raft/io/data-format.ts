@@ -2,8 +2,9 @@
  * The file FORMAT names the formats of the data in its directory.
  *
  * An older release would misread newer data, or refuse it after LevelDB has changed its files. So the
- * store compares the formats before it opens the database. A newer release reads older data. It notes its
- * own formats before it writes, and after that the older release refuses the directory.
+ * store compares the formats before it opens the database. A newer release reads older data. It notes a
+ * format only before it first writes something of that format. So the previous release can take the directory
+ * back until the cluster's feature level rises.
  *
  * Entries and snapshots have their formats from `cluster/codec.ts`.
  */
@@ -11,7 +12,6 @@ import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { FORMATS } from '../../../cluster/codec.ts';
-import { BASE_LEVEL } from '../../../cluster/level.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import { parseJson } from '../../../lib/json.ts';
 import { fields } from '../../../lib/schema.ts';
@@ -22,7 +22,7 @@ const formatsSchema = fields({ store: format, entry: format, state: format });
 /** `store` is the format of the store's own keys and records. */
 export type DataFormats = z.infer<typeof formatsSchema>;
 
-/** What this release writes, and the newest that it reads. */
+/** The newest formats that this release writes and reads. */
 export const DATA_FORMATS: DataFormats = { store: 1, ...FORMATS };
 
 const NAME = 'FORMAT';
@@ -30,7 +30,7 @@ const KINDS = ['store', 'entry', 'state'] as const;
 
 /**
  * The formats of what lies in `directory`; null without the file. Reads one file, changes nothing.
- * @throws HoldfastError DATA_FORMAT_UNKNOWN where one is newer than in `reads`; RELEASE_TOO_OLD; DATABASE_CORRUPT
+ * @throws HoldfastError DATA_FORMAT_UNKNOWN where one is newer than in `reads`; DATABASE_CORRUPT
  */
 export async function checkDataFormats(
   directory: string,
@@ -38,7 +38,6 @@ export async function checkDataFormats(
 ): Promise<DataFormats | null> {
   const found = await readFormats(directory);
   if (found === null) return null;
-  if (found.state < BASE_LEVEL) throw new HoldfastError('RELEASE_TOO_OLD', { directory });
   const newer = KINDS.filter((kind) => found[kind] > reads[kind]);
   if (newer.length === 0) return found;
   const detail = newer.map((kind) => `${kind} ${found[kind]}, this release reads ${reads[kind]}`);
@@ -46,20 +45,23 @@ export async function checkDataFormats(
 }
 
 /**
- * Notes what will be written from now on, if that is newer than what was `found`. Synced.
+ * Notes what will be written, if that is newer than what was `found`. Synced. Returns what the file says now.
  * @throws HoldfastError DATA_DIRECTORY_UNUSABLE
  */
 export async function raiseDataFormats(
   directory: string,
   found: DataFormats | null,
   written: DataFormats,
-): Promise<void> {
-  if (found !== null && KINDS.every((kind) => found[kind] >= written[kind])) return;
+): Promise<DataFormats> {
+  if (found !== null && KINDS.every((kind) => found[kind] >= written[kind])) return found;
+  const newest = (kind: keyof DataFormats): number => Math.max(found?.[kind] ?? 0, written[kind]);
+  const raised = { store: newest('store'), entry: newest('entry'), state: newest('state') };
   const draft = join(directory, `${NAME}.new`);
   try {
-    await writeFile(draft, `${JSON.stringify(written)}\n`, { mode: 0o600, flush: true });
+    await writeFile(draft, `${JSON.stringify(raised)}\n`, { mode: 0o600, flush: true });
     await rename(draft, join(directory, NAME));
     await syncPath(directory);
+    return raised;
   } catch (cause) {
     throw unusable(directory, cause);
   }

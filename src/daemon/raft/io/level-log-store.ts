@@ -20,6 +20,8 @@
  */
 
 import type { z } from 'zod';
+import { formatOf } from '../../../cluster/codec.ts';
+import { BASE_LEVEL } from '../../../cluster/level.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis, NodeId } from '../../../lib/ids.ts';
 import { counter, fields, name } from '../../../lib/schema.ts';
@@ -75,6 +77,9 @@ export class LevelLogStore implements LogStore {
   /** As of the newest batch that is durable. */
   #durableBounds: Bounds = this.#bounds;
   #failure: unknown = null;
+  /** What the file FORMAT says, and what it must say before the next batch. */
+  #notedFormats: DataFormats | null = null;
+  #neededFormats: DataFormats;
   /** What the next batch will hold; it is written when the present one has ended. */
   #gathered: Operation[] = [];
   #next: Promise<void> | null = null;
@@ -84,9 +89,10 @@ export class LevelLogStore implements LogStore {
   /** Batches were synced and are not noted yet. */
   #noteTimer: NodeJS.Timeout | null = null;
 
-  private constructor(database: Database, directory: string) {
+  private constructor(database: Database, directory: string, { store }: DataFormats) {
     this.#database = database;
     this.#directory = directory;
+    this.#neededFormats = { store, entry: BASE_LEVEL, state: BASE_LEVEL };
   }
 
   /**
@@ -103,7 +109,7 @@ export class LevelLogStore implements LogStore {
       await releaseReserve(directory);
       return await openDatabase(directory);
     });
-    const store = new LevelLogStore(database, directory);
+    const store = new LevelLogStore(database, directory, formats);
     try {
       await store.#identify({ ...options, formats }, found);
     } catch (error) {
@@ -140,6 +146,7 @@ export class LevelLogStore implements LogStore {
     let { first, last } = this.#bounds;
     if (hardState !== null) operations.push(put(HARD_STATE, seal(HARD_STATE, hardState)));
     if (snapshot !== null) {
+      this.#need('state', snapshot.state);
       operations.push(...snapshotRecords(snapshot.meta, snapshot.state), ...drop(first, last));
       first = snapshot.meta.index + 1;
       last = snapshot.meta.index;
@@ -148,6 +155,7 @@ export class LevelLogStore implements LogStore {
     if (from < first || from > last + 1) {
       throw new HoldfastError('INTERNAL', { detail: `entry ${from} does not follow ${last}` });
     }
+    for (const entry of entries) if (entry.kind === 'command') this.#need('entry', entry.data);
     operations.push(...drop(from + entries.length, last), ...entries.map(entryRecord));
     if (entries.length > 0) last = from + entries.length - 1;
     await this.#write(operations, { first, last });
@@ -157,6 +165,7 @@ export class LevelLogStore implements LogStore {
     const { first, last } = this.#bounds;
     // Meanwhile a snapshot of the leader's, written earlier, may have gone further.
     if (meta.index < first) return;
+    this.#need('state', state);
     const operations = [
       ...snapshotRecords(meta, state),
       ...drop(first, Math.min(meta.index, last)),
@@ -170,6 +179,16 @@ export class LevelLogStore implements LogStore {
     await this.#present;
     if (this.#noteTimer !== null) await this.#note();
     await this.#database.close();
+  }
+
+  #need(kind: 'entry' | 'state', bytes: Uint8Array): void {
+    const format = formatOf(bytes) ?? 0;
+    if (format > this.#neededFormats[kind])
+      this.#neededFormats = { ...this.#neededFormats, [kind]: format };
+  }
+
+  async #noteFormats(formats: DataFormats): Promise<void> {
+    this.#notedFormats = await raiseDataFormats(this.#directory, this.#notedFormats, formats);
   }
 
   /** Calls that come while a batch is being synced share the next one, in their order. */
@@ -217,13 +236,17 @@ export class LevelLogStore implements LogStore {
   }
 
   async #put(operations: Operation[], bounds: Bounds): Promise<void> {
-    try {
+    const write = async (): Promise<void> => {
+      await this.#noteFormats(this.#neededFormats);
       await this.#database.batch(operations, { sync: true });
+    };
+    try {
+      await write();
     } catch (error) {
       if (this.#reserve === null || !isDiskFull(error)) throw error;
       await this.#reserve.lend(async () => {
         await this.#openAnew(bounds);
-        await this.#database.batch(operations, { sync: true });
+        await write();
       });
     }
   }
@@ -249,8 +272,7 @@ export class LevelLogStore implements LogStore {
     if (owner === null) {
       // A crash may have come between the creation of the database and its first batch.
       if (bounds !== null) throw this.#corrupt('the record of the owner is missing');
-      // This also syncs the new directory and its parent.
-      await raiseDataFormats(this.#directory, null, formats);
+      // The first note of the formats also syncs the new directory and its parent.
       await this.#own({ format: formats.store, clusterId, node });
       return;
     }
@@ -261,7 +283,9 @@ export class LevelLogStore implements LogStore {
     if (bounds === null) throw this.#corrupt('the bounds of the log are missing');
     this.#bounds = unseal(BOUNDS, bounds, boundsSchema);
     this.#durableBounds = this.#bounds;
-    await raiseDataFormats(this.#directory, found, formats);
+    this.#notedFormats = found;
+    // Without the file, the data may be of any format that this release knows.
+    await this.#noteFormats(found === null ? formats : this.#neededFormats);
     if (owner.format < formats.store) await this.#own({ ...owner, format: formats.store });
   }
 

@@ -5,7 +5,8 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { decodeEnvelope, encodeState } from '../../../../src/cluster/codec.ts';
+import { decodeEnvelope, encodeEnvelope, encodeState } from '../../../../src/cluster/codec.ts';
+import { BASE_LEVEL, FEATURE_LEVEL } from '../../../../src/cluster/level.ts';
 import { emptyState } from '../../../../src/cluster/state.ts';
 import { DATA_FORMATS, type DataFormats } from '../../../../src/daemon/raft/io/data-format.ts';
 import { LevelLogStore } from '../../../../src/daemon/raft/io/level-log-store.ts';
@@ -41,6 +42,7 @@ const codeOf = async (work: () => Promise<unknown> | unknown): Promise<string> =
   }
 };
 
+const BASE: DataFormats = { ...DATA_FORMATS, entry: BASE_LEVEL, state: BASE_LEVEL };
 const note = (): unknown => JSON.parse(readFileSync(join(directory, 'FORMAT'), 'utf8'));
 const next = (kind: keyof DataFormats): DataFormats => ({
   ...DATA_FORMATS,
@@ -48,45 +50,64 @@ const next = (kind: keyof DataFormats): DataFormats => ({
 });
 
 describe('a directory', () => {
-  test('says in which formats it is written', async () => {
+  test('says in which formats it is written, and not which ones its release knows', async () => {
     await live(1);
-    expect(note()).toEqual(DATA_FORMATS);
+    expect(note()).toEqual(BASE);
   });
 
-  test.each(['store', 'entry', 'state'] as const)(
-    'of a newer %s is refused by an older release, and not a byte of it changes',
-    async (kind) => {
+  const meta = { index: 1, term: 1, configuration: { voters: ['a'], outgoing: [], learners: [] } };
+  const state = encodeState({ ...emptyState, level: FEATURE_LEVEL });
+  const data = encodeEnvelope({
+    origin: 'a',
+    incarnation: 1,
+    requestId: 1,
+    command: { kind: 'set-level', level: FEATURE_LEVEL },
+  });
+  const NEWER: Record<string, (store: LevelLogStore) => Promise<void>> = {
+    'entry that raises the level': (store) =>
+      store.append(batch(2, { entries: [{ index: 2, term: 1, kind: 'command', data }] })),
+    'snapshot of its own': (store) => store.compact(meta, state),
+    "snapshot of the leader's": (store) => store.append(batch(2, { snapshot: { meta, state } })),
+  };
+
+  test.each(Object.entries(NEWER))(
+    'goes back to the older release until the first %s, and then not a byte of it changes',
+    async (_, write) => {
       await live(1);
-      await live(2, next(kind));
+      await (await open(BASE)).close();
+      const store = await open();
+      await write(store);
+      await store.close();
       const before = printOf(directory);
-      expect(await codeOf(() => open())).toBe('DATA_FORMAT_UNKNOWN');
+      expect(await codeOf(() => open(BASE))).toBe('DATA_FORMAT_UNKNOWN');
       expect(printOf(directory)).toEqual(before);
-      await live(3, next(kind));
+      await (await open()).close();
     },
   );
+
+  test('of a newer store is refused by an older release, and not a byte of it changes', async () => {
+    await live(1);
+    await live(2, next('store'));
+    const before = printOf(directory);
+    expect(await codeOf(() => open())).toBe('DATA_FORMAT_UNKNOWN');
+    expect(printOf(directory)).toEqual(before);
+    await live(3, next('store'));
+  });
 
   test('of an older release is read by a newer one, which goes on with it', async () => {
     await live(1);
     await live(2, next('store'));
-    expect(note()).toEqual(next('store'));
+    expect(note()).toEqual({ ...BASE, store: BASE.store + 1 });
     const store = await open(next('store'));
     expect((await store.load()).entries.map(({ index }) => index)).toEqual([1, 2]);
     await store.close();
   });
 
-  test('of release 0.1.0 is refused, and not a byte of it changes', async () => {
-    await live(1, { store: 1, entry: 1, state: 1 });
-    const before = printOf(directory);
-    expect(await codeOf(() => open())).toBe('RELEASE_TOO_OLD');
-    expect(printOf(directory)).toEqual(before);
-  });
-
-  test('without a note gets one', async () => {
-    await live(1, { store: 1, entry: 2, state: 2 });
+  test('without a note gets one with all formats that it may have', async () => {
+    await live(1);
     rmSync(join(directory, 'FORMAT'));
-    await live(2, { store: 1, entry: 2, state: 2 });
-    await live(3, next('entry'));
-    expect(note()).toEqual(next('entry'));
+    await live(2);
+    expect(note()).toEqual(DATA_FORMATS);
   });
 
   test('whose owner is of a newer format is refused, also without its note', async () => {
