@@ -22,7 +22,7 @@ import { GuardianClient } from './daemon/lease/io/guardian-client.ts';
 import { selfFence } from './daemon/lease/io/self-fence.ts';
 import { restartWindowMs } from './daemon/lease/restart.ts';
 import { provenOwner } from './daemon/lease/teardown-evidence.ts';
-import { handLeadershipOver, leave } from './daemon/leave.ts';
+import { handLeadershipOver, leave, prepareRestart } from './daemon/leave.ts';
 import { Lifecycle } from './daemon/lifecycle.ts';
 import { ExposureWatch } from './daemon/members/io/exposure-watch.ts';
 import { productionAgents } from './daemon/owner/io/production-agents.ts';
@@ -272,7 +272,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     },
     {
       name: 'guardian',
-      start: () => guardian.start((message) => runtime.guardian.receive(message)),
+      start: () => guardian.start((message) => runtime.lease.receive(message)),
       stop: () => guardian.stop(),
     },
     // The runtime starts before the mesh, so that it misses no message.
@@ -318,7 +318,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
   logger.info('running', { node });
   const withinMs = restartWindowMs(process.uptime() * 1_000);
   const stop = () => lifecycle.stop().then(() => logger.flush());
-  const restart = () => runtime.prepareRestart(withinMs).then(stop);
+  const restart = () => prepareRestart(runtime, withinMs).then(stop);
   return { stop, restart };
 }
 

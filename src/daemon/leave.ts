@@ -1,6 +1,6 @@
 /**
  * The steps of a daemon that ends: it stops its groups, unmounts its volumes, and hands its leadership over. Each
- * resource gets the time of its definition.
+ * resource gets the time of its definition. Before a restart, it first prepares its groups for the next daemon.
  */
 
 import { asStoppedAtShutdown } from '../cluster/bare-timeouts.ts';
@@ -13,6 +13,28 @@ import type { Runtime } from './runtime.ts';
 
 /** For the other components of the daemon, which stop after the groups. */
 const REST_MS: Millis = 60_000;
+
+/** Resolves when the daemon may end, and leave its groups to a daemon that follows within this time. */
+export async function prepareRestart(runtime: Runtime, withinMs: Millis): Promise<void> {
+  const { mirrors, world } = runtime;
+  const cannotExit = () => world.hasThreadInStorage?.() === true;
+  const isHeldByDisk = () => cannotExit() && mirrors.isAnyWaitingForDisk;
+  const isHeldByMirror = () => cannotExit() && mirrors.mayHoldRequests;
+  const isNeeded = () => isHeldByMirror() || mirrors.anyGroupNeedsDaemon;
+  const waitFor = async (cause: string, lasts: () => boolean, timeoutMs: Millis) => {
+    if (lasts()) world.logger.info(`the restart waits for ${cause}`);
+    await runtime.until(() => !lasts(), timeoutMs);
+  };
+  // A disk may hang for any time, and this daemon serves on meanwhile.
+  await waitFor('the disk of a leg', isHeldByDisk, Infinity);
+  mirrors.keepForNextDaemon();
+  // Only a daemon can release a held write. This wait comes first, so that it does not use up the long lease.
+  await waitFor('a mirror that holds requests', isNeeded, withinMs);
+  runtime.post({ kind: 'restart', withinMs });
+  await runtime.restartReady;
+  // A monitor may have made a new request meanwhile.
+  await waitFor('a request to a mirror', isHeldByMirror, withinMs);
+}
 
 /** All waits are bounded, because a majority may be missing. */
 export async function leave(

@@ -2,50 +2,36 @@
  * The runtime connects the pure driver to a world. It turns what the ports report into events, and it
  * performs the driver's outputs. Slow work is only begun here, and its result comes back as an event.
  *
+ * Each subject has one entrance in its `io/`, which knows the calls within that subject. The runtime joins the
+ * entrances, and chooses among them.
+ *
  * The daemon and the simulation use the same runtime with different worlds. Replay needs none.
  */
 
 import type { Applied } from '../cluster/apply/apply.ts';
 import type { Command } from '../cluster/command.ts';
-import { optionalIn } from '../cluster/critical.ts';
 import { BASE_LEVEL } from '../cluster/level.ts';
 import { soonMs } from '../cluster/timing.ts';
-import { MOST_LEFTOVERS, MOST_WAITS, type OwnerWait } from '../detector/heartbeat.ts';
-import { MOST_MIRROR_REPORTS } from '../detector/mirror-report.ts';
-import type { Epoch, Millis, NodeId } from '../lib/ids.ts';
+import type { Millis, NodeId } from '../lib/ids.ts';
 import { PROBLEMS } from '../lib/problems.ts';
-import { withDeadline } from '../linux/deadline.ts';
 import type { ControlMessage } from '../mesh/control.ts';
 import type { MeshEvent } from '../mesh/mesh.ts';
 import { mirrorAgent } from '../resources/storage/mirror/agent.ts';
 import { volumeAgent } from '../resources/storage/volume/agent.ts';
-import { ClientHolds } from './clients/io/client-holds.ts';
-import { ConnectionResets } from './clients/io/connection-resets.ts';
-import { HelloRounds } from './detector/io/hello-rounds.ts';
-import { PingKeys } from './detector/io/ping-keys.ts';
-import { PulseTimer } from './detector/io/pulse-timer.ts';
+import { Clients } from './clients/io/clients.ts';
+import { Liveness } from './detector/io/liveness.ts';
 import type { Driver } from './driver.ts';
 import type { Output } from './effects.ts';
-import type { NodeEvent, OfKind } from './events.ts';
-import { GuardianLink } from './lease/io/guardian-link.ts';
-import { GuardianWatch } from './lease/io/guardian-watch.ts';
-import { WatermarkSigner } from './members/io/watermark-signer.ts';
+import type { NodeEvent } from './events.ts';
+import { LeaseEnforcer } from './lease/io/lease-enforcer.ts';
+import { MemberTrust } from './members/io/member-trust.ts';
 import { LocalMirrors } from './mirror/io/local-mirrors.ts';
-import { probeAddresses } from './owner/io/address-probe.ts';
+import { Agents } from './owner/io/agents.ts';
 import { dataRecordsOf } from './owner/io/data-records.ts';
-import { Executor } from './owner/io/executor.ts';
-import { Flusher } from './owner/io/flusher.ts';
-import { Leftovers } from './owner/io/leftovers.ts';
-import { MountPointWatch } from './owner/io/mount-point-watch.ts';
-import { longestWaits } from './owner/io/owner-waits.ts';
-import { PreflightProbe } from './owner/io/preflight-probe.ts';
-import { Reloader } from './owner/io/reloader.ts';
-import { Watcher } from './owner/io/watcher.ts';
 import { Encryption } from './questions/encryption.ts';
 import { Questions } from './questions/questions.ts';
 import { Reactor } from './reactor.ts';
-import { LockCaller } from './volume/io/lock-caller.ts';
-import { VolumeCaller } from './volume/io/volume-caller.ts';
+import { Volumes } from './volume/io/volumes.ts';
 import { WitnessCaller } from './witness/io/witness-caller.ts';
 import type { Ports, World } from './world.ts';
 
@@ -55,29 +41,18 @@ export class Runtime {
   /** Steps are synchronous, so other code can read the driver at any time and see one state. */
   readonly driver: Driver;
   readonly world: World;
-  readonly guardian: GuardianLink;
-  readonly watcher: Watcher;
+  readonly lease: LeaseEnforcer;
+  readonly agents: Agents;
   readonly witness: WitnessCaller;
-  readonly questions: Questions;
   readonly mirrors: LocalMirrors;
+  readonly questions: Questions;
   readonly encryption: Encryption;
-  readonly #guardianWatch: GuardianWatch;
-  readonly #signer: WatermarkSigner | undefined;
-  readonly #pingKeys: PingKeys;
+  readonly #members: MemberTrust;
+  readonly #liveness: Liveness;
+  readonly #clients: Clients | undefined;
+  readonly #volumes: Volumes;
   /** Each is reported once. */
   readonly #peersOfOldRelease = new Set<NodeId>();
-  readonly #pulse: PulseTimer | undefined;
-  readonly #hellos: HelloRounds | undefined;
-  readonly #resets: ConnectionResets | undefined;
-  readonly #holds: ClientHolds | undefined;
-  readonly #locks: LockCaller;
-  readonly leftovers: Leftovers;
-  readonly #executor: Executor;
-  readonly #flusher: Flusher;
-  readonly #reloader: Reloader;
-  readonly #preflight: PreflightProbe;
-  readonly #mountPoints: MountPointWatch;
-  readonly #volumes: VolumeCaller;
   readonly #reactor: Reactor;
   /** Requests of operators that wait for their `answer`. */
   readonly #requests = new Map<number, (outcome: Applied | null) => void>();
@@ -107,46 +82,34 @@ export class Runtime {
       ...world,
       agents,
       node: driver,
+      crash,
       post: (event) => this.post(event),
       dataRecords: (context) => dataRecordsOf(log, context),
-      isLeaseChecked: (epoch) => this.#isLeaseChecked(epoch),
+      isLeaseChecked: (epoch) => this.lease.isChecked(epoch),
     };
-    const leaseMs = () => driver.config.timeouts.leaseMs;
-    this.#guardianWatch = new GuardianWatch({ ...ports, leaseMs });
-    this.guardian = new GuardianLink({
+    this.lease = new LeaseEnforcer({
       ...ports,
-      heard: () => this.#guardianWatch.heard(),
-      unfinishedWork: (group) => this.#executor.unfinishedWork(group),
+      unfinishedWork: (group) => this.agents.unfinishedWork(group),
+      stallEndedMs: () => this.#liveness.stallEndedMs,
     });
-    this.watcher = new Watcher(ports);
-    this.#signer = world.rollback && new WatermarkSigner({ ...ports, crash, ...world.rollback });
-    this.#pingKeys = new PingKeys(world.secret);
-    this.#pulse = world.pings && new PulseTimer(ports, world.pings, this.#pingKeys);
-    this.#hellos =
-      world.hellos && new HelloRounds({ ...ports, crash }, world.hellos, this.#pingKeys);
-    this.#locks = new LockCaller({ ...ports, crash });
-    this.#resets = world.clientTcp && new ConnectionResets({ ...ports, crash }, world.clientTcp);
-    this.#holds = world.clientTcp && new ClientHolds(ports, world.clientTcp);
-    this.leftovers = new Leftovers(ports);
-    this.#executor = new Executor(
-      {
-        ...ports,
-        beforeAction: (action) => this.#holds?.beforeAction(action) ?? null,
-        afterSuccess: (action) => this.#resets?.afterAction(action),
-        afterFailedKill: ({ definition, context }) => {
-          if (optionalIn(context.resources).includes(definition.name))
-            void this.leftovers.check(definition, context);
-        },
-      },
-      this.watcher,
-    );
-    this.#flusher = new Flusher(ports);
-    this.#reloader = new Reloader(ports);
-    this.#preflight = new PreflightProbe(ports, this.#executor, this.leftovers);
-    this.#mountPoints = new MountPointWatch(ports);
+    this.#members = new MemberTrust(ports);
+    this.#liveness = new Liveness(ports, {
+      signed: (output) => this.#members.signed(output),
+      ownerWaits: () => this.agents.waits(),
+      mirrors: () => this.mirrors.reports(),
+      leftovers: () => this.agents.leftovers(),
+    });
+    this.#clients = world.clientTcp && new Clients(ports, world.clientTcp);
+    this.agents = new Agents({
+      ...ports,
+      beforeAction: (action) => this.#clients?.beforeAction(action) ?? null,
+      afterSuccess: (action) => this.#clients?.afterSuccess(action),
+      noteOf: (group, resource) => this.lease.noteOf(group, resource),
+      waitsForOldLeases: (now) => driver.groups.waitsForOldLeases(now),
+    });
     this.witness = new WitnessCaller(ports);
     this.questions = new Questions(ports, this.mirrors, this.encryption);
-    this.#volumes = new VolumeCaller(ports);
+    this.#volumes = new Volumes(ports);
     this.#reactor = new Reactor({
       ...world,
       step: (event) => this.#step(event),
@@ -161,41 +124,40 @@ export class Runtime {
     return this.#reactor.isRunning;
   }
 
+  /** Resolves when the driver has answered `restart`: the daemon may end now. */
+  get restartReady(): Promise<void> {
+    return this.#restartReady.promise;
+  }
+
   start(): void {
     this.world.mesh.events((event) => this.#fromMesh(event));
-    this.world.guardian.onExit(() => this.guardian.restarted());
+    this.lease.connect();
     this.#reactor.start();
-    this.#pulse?.start();
-    this.#guardianWatch.start();
-    this.#hellos?.start();
-    this.#resets?.start();
-    this.#mountPoints.start();
+    this.#liveness.startPulse();
+    this.lease.start();
+    this.#liveness.startHellos();
+    this.#clients?.start();
+    this.agents.start();
     this.mirrors.look();
-    this.guardian.announceInherited(this.driver.config.node);
+    this.lease.announceInherited();
   }
 
   stop(): void {
     this.#reactor.stop();
-    this.#pulse?.stop();
-    this.#guardianWatch.stop();
-    this.#hellos?.stop();
-    this.#resets?.stop();
-    this.#holds?.stop();
-    this.#locks.stop();
-    this.#preflight.stop();
-    this.#mountPoints.stop();
-    this.leftovers.stop();
-    this.#flusher.stop();
-    this.#reloader.stop();
-    this.watcher.stop();
-    this.#volumes.stop();
+    this.#liveness.stopPulse();
+    this.lease.stop();
+    this.#liveness.stopHellos();
+    this.#clients?.stop();
+    this.#volumes.stopLocks();
+    this.agents.stop();
+    this.#volumes.stopMounts();
     this.mirrors.stop();
-    this.witness.use(null);
+    this.witness.stop();
   }
 
   post(event: NodeEvent): void {
     // The answer must hold for a moment after the question, also if this process has stalled.
-    if (event.kind === 'dark-poll') this.#pulse?.read();
+    if (event.kind === 'dark-poll') this.#liveness.readPulse();
     this.#reactor.post(event);
   }
 
@@ -213,45 +175,12 @@ export class Runtime {
     return (await answer) !== null;
   }
 
-  /** Resolves when the daemon may end, and leave its groups to a daemon that follows within this time. */
-  async prepareRestart(withinMs: Millis): Promise<void> {
-    const { mirrors, world } = this;
-    const cannotExit = () => world.hasThreadInStorage?.() === true;
-    const isHeldByDisk = () => cannotExit() && mirrors.isAnyWaitingForDisk;
-    const isHeldByMirror = () => cannotExit() && mirrors.mayHoldRequests;
-    const isNeeded = () => isHeldByMirror() || mirrors.anyGroupNeedsDaemon;
-    // A disk may hang for any time, and this daemon serves on meanwhile.
-    await this.#delayRestart('the disk of a leg', isHeldByDisk, Infinity);
-    mirrors.keepForNextDaemon();
-    // Only a daemon can release a held write. This wait comes first, so that it does not use up the long lease.
-    await this.#delayRestart('a mirror that holds requests', isNeeded, withinMs);
-    this.post({ kind: 'restart', withinMs });
-    await this.#restartReady.promise;
-    // A monitor may have made a new request meanwhile.
-    await this.#delayRestart('a request to a mirror', isHeldByMirror, withinMs);
-  }
-
   /** Waits until a condition on the driver holds. False: the time ran out first. */
   async until(holds: () => boolean, timeoutMs: Millis): Promise<boolean> {
     const { clock } = this.world;
     const endMs = clock.now() + timeoutMs;
     while (!holds() && clock.now() < endMs) await clock.after(POLL_MS);
     return holds();
-  }
-
-  async #delayRestart(cause: string, lasts: () => boolean, timeoutMs: Millis): Promise<void> {
-    if (lasts()) this.world.logger.info(`the restart waits for ${cause}`);
-    await this.until(() => !lasts(), timeoutMs);
-  }
-
-  /** Only a grant that was requested after a stall shows that no node has taken over. None can under an extension. */
-  #isLeaseChecked(epoch: Epoch): boolean {
-    const { lease } = this.driver;
-    if (!lease.covers(epoch, this.world.clock.now())) return false;
-    const stallEndedMs = this.#pulse?.stallEndedMs ?? null;
-    if (stallEndedMs === null || lease.isExtended) return true;
-    const { oldestRequest } = lease;
-    return oldestRequest.kind === 'made' && oldestRequest.atMs >= stallEndedMs;
   }
 
   #request(timeoutMs: Millis) {
@@ -284,41 +213,28 @@ export class Runtime {
         if (output.message.to === this.driver.config.node) this.post(output.message);
         else mesh.sendControl(output.message);
         break;
-      case 'send-heartbeat':
-        this.#sendHeartbeat(output);
-        break;
-      case 'save-watermarks':
-        this.world.rollback?.store.save(output.watermarks);
-        break;
-      case 'outdated':
-        void this.#signer?.condemn(output.detail);
-        break;
-      case 'restart-ready':
-        this.#restartReady.resolve();
-        break;
-      case 'admit':
-        this.#admit(output);
-        break;
-      case 'reset-link':
-        mesh.reset(output.node, output.over);
-        break;
-      case 'probe':
-        void this.#probe(output);
-        break;
-      case 'use-witness':
-        this.witness.use(output.address);
-        break;
-      case 'ask-witness':
-        void this.witness.ask(output.command);
-        break;
-      case 'answer-locks':
-        this.#locks.perform(output);
-        break;
       case 'persist':
         this.#afterWrite(log.append(output.batch), { kind: 'durable', mark: output.batch.mark });
         break;
       case 'compact':
         this.#afterWrite(log.compact(output.meta, output.state), { ...output, kind: 'compacted' });
+        break;
+      case 'save-watermarks':
+      case 'outdated':
+        this.#members.perform(output);
+        break;
+      case 'admit':
+        this.#members.perform(output);
+        this.lease.perform(output);
+        break;
+      case 'use-witness':
+      case 'ask-witness':
+        this.witness.perform(output);
+        break;
+      case 'send-heartbeat':
+      case 'probe':
+      case 'reset-link':
+        this.#liveness.perform(output);
         break;
       case 'guard':
       case 'redefine':
@@ -330,58 +246,33 @@ export class Runtime {
       case 'update-teardown':
       case 'handover':
       case 'tear-down':
-        this.guardian.perform(output);
+        this.lease.perform(output);
         break;
       case 'unregister':
-        this.guardian.perform(output);
-        this.#executor.endEpoch(output);
+        this.lease.perform(output);
+        this.agents.perform(output);
         break;
       case 'act':
-        this.#reloader.interrupt(output);
-        if (output.verb === 'prepare')
-          this.leftovers.forget(output.context.group, output.definition.name);
-        this.#executor.perform(output);
-        break;
-      case 'reload':
-        void this.#reloader.reload(output);
-        break;
+      case 'adopt':
       case 'hold-action':
-        this.#executor.holdAction(output);
-        break;
-      case 'adopt': {
-        const note = this.guardian.noteOf(output.context.group, output.definition.name);
-        this.#executor.perform({ ...output, kind: 'act', verb: 'start', inherited: { note } });
-        break;
-      }
+      case 'reload':
       case 'watch':
-        this.watcher.watch(output);
-        break;
       case 'unwatch':
-        this.watcher.unwatch(output.group, output.resource);
-        break;
       case 'flush':
-        void this.#flusher.flush(output);
-        break;
       case 'check-writes':
-        void this.#flusher.checkWrites(output);
-        break;
       case 'cancel-flush':
-        this.#flusher.cancel(output.group);
-        break;
       case 'probe-addresses':
-        void probeAddresses({ ...this.world, post: (event) => this.post(event) }, output);
-        break;
       case 'announce-addresses':
-        for (const agent of this.world.agents.values()) agent.announceAgain?.();
-        break;
       case 'check-preflight':
-        void this.#preflight.check(output.group);
+        this.agents.perform(output);
         break;
       case 'volume-call':
-        void this.#volumes.perform(output);
-        break;
+      case 'answer-locks':
       case 'suspend-inherited-volumes':
-        this.world.guardian.volumes?.endInherited();
+        this.#volumes.perform(output);
+        break;
+      case 'restart-ready':
+        this.#restartReady.resolve();
         break;
       case 'self-fence':
         // The log takes a moment to flush, and the node must do nothing more.
@@ -399,50 +290,17 @@ export class Runtime {
         this.#reactor.wakeAt(output.atMs);
         break;
       case 'applied':
-        this.#holds?.applied(output);
+        this.#clients?.observe(output);
         this.mirrors.look();
         this.world.observe(output);
         break;
       case 'local':
-        this.#holds?.groupChanged(output);
+        this.#clients?.observe(output);
         this.world.observe(output);
         break;
       default:
         this.world.observe(output);
     }
-  }
-
-  /** What each group that runs here waits for. */
-  ownerWaits(): readonly OwnerWait[] {
-    const oldLeases = this.driver.groups.waitsForOldLeases(this.world.clock.now());
-    return longestWaits(this.#executor.waits(), oldLeases);
-  }
-
-  #sendHeartbeat(output: OfKind<Output, 'send-heartbeat'>): void {
-    const signed = this.#signer?.signed(output) ?? output.heartbeat;
-    const ownerWaits = this.ownerWaits().slice(0, MOST_WAITS);
-    const mirrors = this.mirrors.reports().slice(0, MOST_MIRROR_REPORTS);
-    const leftovers = this.leftovers.list().slice(0, MOST_LEFTOVERS);
-    const exposed = this.world.ownFiles?.exposed;
-    const heartbeat = {
-      ...signed,
-      ...(exposed && { exposed }),
-      ...(leftovers.length > 0 && { leftovers }),
-      ...(ownerWaits.length > 0 && { ownerWaits }),
-      ...(mirrors.length > 0 && { mirrors }),
-    };
-    for (const to of output.to) {
-      const withKey = this.#pingKeys.withKey(heartbeat, to);
-      for (const over of output.over) this.world.mesh.sendHeartbeat(to, over, withKey);
-    }
-  }
-
-  #admit({ members, guests }: OfKind<Output, 'admit'>): void {
-    const { node, interconnects } = this.driver.config;
-    const self = members.find((member) => member.node === node);
-    if (self !== undefined) this.world.mesh.listenOn?.(self, interconnects);
-    this.world.mesh.admit(members, guests);
-    this.guardian.publishTo(members.flatMap(({ addresses }) => Object.values(addresses)));
   }
 
   /** A failed write ends the daemon, because the content of the log is unknown afterwards. */
@@ -454,22 +312,11 @@ export class Runtime {
     });
   }
 
-  async #probe({ node, over }: OfKind<Output, 'probe'>): Promise<void> {
-    const silent = () => 'silent' as const;
-    const result = await withDeadline({
-      clock: this.world.clock,
-      timeoutMs: this.driver.config.timeouts.silenceMs,
-      work: (signal) => this.world.mesh.probe(node, over, signal).catch(silent),
-      late: silent,
-    });
-    this.post({ kind: 'probe', node, over, result });
-  }
-
   #fromMesh(event: MeshEvent): void {
     if (event.kind === 'heartbeat') {
-      const heartbeat = this.#pingKeys.takeKey(event.heartbeat);
+      const heartbeat = this.#liveness.takeKey(event.heartbeat);
       if (heartbeat.level < BASE_LEVEL) this.#reportOldRelease(heartbeat.from);
-      this.post({ ...event, heartbeat: this.#signer?.verified(heartbeat) ?? heartbeat });
+      this.post({ ...event, heartbeat: this.#members.verified(heartbeat) });
     } else if (event.kind === 'raft') this.post({ kind: 'message', message: event.message });
     else if (event.kind === 'control') this.#receive(event.message);
     else this.post(event);
@@ -493,10 +340,8 @@ export class Runtime {
         break;
       case 'connections':
       case 'connections-stored':
-        this.#resets?.receive(message);
-        break;
       case 'held-syns':
-        this.#holds?.receive(message);
+        this.#clients?.receive(message);
         break;
       default:
         this.post(message);

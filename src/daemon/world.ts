@@ -178,7 +178,7 @@ export type World = {
   readonly crash: (error: unknown) => void;
 };
 
-/** What an adapter gets: the ports, the node to read, and the queue for its results. */
+/** What an adapter gets: the ports, the node to read, and the queue for its results. `crash` stops that queue first. */
 export type Ports = World & {
   readonly node: NodeContext;
   readonly post: (event: NodeEvent) => void;

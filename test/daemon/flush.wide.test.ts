@@ -161,7 +161,7 @@ describe('a planned stop', () => {
   it('does not flush an application that fails its probe', async () => {
     const { owner, calls, move, within, status, arrivesWithin } = await serving(hangs);
     owner.illness = { ...owner.illness, lyingMonitor: { resource: 'app', says: 'ill' } };
-    await within(QUICK_MS, () => owner.runtime.watcher.degraded('g', 'app') !== null);
+    await within(QUICK_MS, () => owner.runtime.agents.degraded('g', 'app') !== null);
     move();
     await arrivesWithin(QUICK_MS);
     expect(calls).toEqual(['stop app']);

@@ -52,7 +52,7 @@ import {
 import { whyNoVote, witnessStatus } from './witness-status.ts';
 
 export function clusterStatus(runtime: Runtime, version: string): ClusterStatus {
-  const { driver, watcher } = runtime;
+  const { driver, agents } = runtime;
   const now = runtime.world.clock.now();
   const view = driver.detection.view(now);
   const { state } = driver.replica;
@@ -63,7 +63,7 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
   const waiting = byGroup(driver.leader.waiting);
   const facts = {
     driver,
-    watcher,
+    agents,
     view,
     now,
     noQuorum,
@@ -71,7 +71,7 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
     preflight,
     waiting,
     waitTimes: byGroup(waitTimesOf(driver, view, now)),
-    ownWaits: byGroup(runtime.ownerWaits()),
+    ownWaits: byGroup(agents.waits()),
     mirrors: { state, view, reports: reportsByLeg(view, runtime.mirrors.reports()) },
     epochs: servedEpochs(state.history),
     takeovers: lastTakeovers(state.history),
@@ -166,7 +166,7 @@ function noMajority(configuration: Configuration, alive: (node: NodeId) => boole
 }
 
 function memberStatus(
-  { driver, world, leftovers }: Runtime,
+  { driver, world, agents }: Runtime,
   { view, raft, version }: { readonly view: View; readonly raft: RaftStatus; version: string },
   member: Member,
 ): MemberStatus {
@@ -189,7 +189,7 @@ function memberStatus(
   const [release = null] = links
     .toSorted((a, b) => (a.silentMs ?? Infinity) - (b.silentMs ?? Infinity))
     .flatMap(({ interconnect }) => world.mesh.greeting?.(node, interconnect)?.release ?? []);
-  const left = self ? leftovers.list() : (seen?.leftovers ?? []);
+  const left = self ? agents.leftovers() : (seen?.leftovers ?? []);
   const exposed = self ? world.ownFiles?.exposed : seen?.exposed;
   return {
     ...member,
@@ -250,7 +250,7 @@ function lagOf(
 /** What this node knows of each group, by name. */
 type GroupFacts = SeenGroups & {
   readonly now: Millis;
-  readonly watcher: Runtime['watcher'];
+  readonly agents: Runtime['agents'];
   readonly noQuorum: string;
   readonly epochs: ReadonlyMap<Epoch, boolean>;
   readonly takeovers: ReadonlyMap<GroupId, HistoryEntry>;
@@ -372,7 +372,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
         resource: resource.name,
         type: resource.type,
         state: resource.state,
-        code: resource.code ?? facts.watcher.degraded(name, resource.name)?.code ?? null,
+        code: resource.code ?? facts.agents.degraded(name, resource.name)?.code ?? null,
       })),
     },
     failures: group.failures.map((failure) => ({

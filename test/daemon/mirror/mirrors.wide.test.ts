@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';
 import { mirrorOf } from '../../../src/cluster/mirror.ts';
 import { DEFAULT_TIMEOUTS } from '../../../src/cluster/timing.ts';
-import { leave } from '../../../src/daemon/leave.ts';
+import { leave, prepareRestart } from '../../../src/daemon/leave.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
 import type { Question } from '../../../src/mesh/question.ts';
@@ -662,7 +662,7 @@ describe('the application lives on', () => {
     const { runtime } = node(1);
     const link = mirror().on('node1')?.link;
     let hasLeft = false;
-    void runtime.prepareRestart(10_000).then(async () => {
+    void prepareRestart(runtime, 10_000).then(async () => {
       await leave(runtime, null);
       hasLeft = true;
     });

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';
 import { allVolumes } from '../../../src/cluster/volume-queries.ts';
-import { leave } from '../../../src/daemon/leave.ts';
+import { leave, prepareRestart } from '../../../src/daemon/leave.ts';
 import { Recorder } from '../../../src/daemon/trace/recorder.ts';
 import { Replay } from '../../../src/daemon/trace/replay.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
@@ -208,14 +208,14 @@ describe('a member of a volume', () => {
 
   it('stays usable through a restart, and is expelled only after its long lease', async () => {
     await boot();
-    await finish(node3().runtime.prepareRestart(10_000));
+    await finish(prepareRestart(node3().runtime, 10_000));
     node3().killDaemon();
     const isInterrupted = () => cluster.users() !== ALL;
     expect(await cluster.clock.until(isInterrupted, 5_000)).toBe(false);
     node3().start();
     expect(await cluster.clock.until(isInterrupted, 5_000)).toBe(false);
     expect(state().extensions).toBeUndefined();
-    await finish(node3().runtime.prepareRestart(10_000));
+    await finish(prepareRestart(node3().runtime, 10_000));
     cut('node3');
     await runsOn(WITHOUT_3);
   });

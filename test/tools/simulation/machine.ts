@@ -5,7 +5,7 @@
  */
 
 import { Driver } from '../../../src/daemon/driver.ts';
-import { handLeadershipOver, leave } from '../../../src/daemon/leave.ts';
+import { handLeadershipOver, leave, prepareRestart } from '../../../src/daemon/leave.ts';
 import { Runtime } from '../../../src/daemon/runtime.ts';
 import type { GuardianCondition } from '../../../src/daemon/world.ts';
 import type { Heartbeat } from '../../../src/detector/heartbeat.ts';
@@ -258,7 +258,7 @@ export class Machine {
     cluster.daemonStarts(runtime);
     cluster.checkers.raft.attach(this.name, driver.raft.core);
     this.#daemon = { clock, driver, runtime, mesh, pings, hellos, guardian };
-    guardian.start((message) => runtime.guardian.receive(message));
+    guardian.start((message) => runtime.lease.receive(message));
     runtime.start();
     mesh.start();
   }
@@ -276,7 +276,7 @@ export class Machine {
     const daemon = this.#daemon;
     if (daemon === null || !this.isAwake) return;
     const { runtime, driver } = daemon;
-    await runtime.prepareRestart(RESTART_WINDOW_MS);
+    await prepareRestart(runtime, RESTART_WINDOW_MS);
     runtime.post({ kind: 'leave' });
     await runtime.until(() => driver.groups.idle, RESTART_WINDOW_MS);
     await this.#endInOrder(daemon, startMs);

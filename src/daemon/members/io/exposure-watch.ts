@@ -1,6 +1,6 @@
 /**
  * Looks again and again whether another user can change this node's own files (`linux/host/own-files.ts`). A node that
- * has run before must come up all the same, so the runtime only adds the result to each heartbeat, for an alert.
+ * has run before must come up all the same, so each heartbeat only carries the result, for an alert.
  */
 import type { Clock } from '../../../lib/clock.ts';
 import type { Millis } from '../../../lib/ids.ts';

@@ -45,14 +45,17 @@ import type { Watcher } from './watcher.ts';
 /** With `inherited`, a `start` adopts the resource. */
 export type Action = OfKind<Output, 'act'> & { readonly inherited?: { readonly note: unknown } };
 
+export type ActionHooks = {
+  /** Work that must come first, and is quick. It never rejects. An adoption has none. */
+  readonly beforeAction?: (action: Action) => Promise<unknown> | null;
+  readonly afterSuccess?: (action: Action) => void;
+  /** No other action on its resource has been asked for since. */
+  readonly afterFailedKill?: (action: Action) => void;
+};
+
 type ExecutorPorts = Pick<Ports, 'clock' | 'agents' | 'node' | 'post'> &
-  Partial<Pick<Ports, 'dataRecords' | 'isLeaseChecked'>> & {
-    /** Work that must come first, and is quick. It never rejects. An adoption has none. */
-    readonly beforeAction?: (action: Action) => Promise<unknown> | null;
-    readonly afterSuccess?: (action: Action) => void;
-    /** No other action on its resource has been asked for since. */
-    readonly afterFailedKill?: (action: Action) => void;
-  };
+  Partial<Pick<Ports, 'dataRecords' | 'isLeaseChecked'>> &
+  ActionHooks;
 
 type Attempt = Action & {
   /** `group/resource` */

@@ -3,7 +3,7 @@
  * works beside the standby's check, and an agent that hangs here delays nothing.
  *
  * It asks the agent's `preflight`: on a standby with each check, and after a kill that has failed. It asks again until
- * nothing is left. The runtime adds the result to each heartbeat, so every node raises the alert.
+ * nothing is left. Each heartbeat carries the result, so every node raises the alert.
  */
 import { criticalIn } from '../../../cluster/critical.ts';
 import type { ResourceDefinition } from '../../../cluster/definition.ts';

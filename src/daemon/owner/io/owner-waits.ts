@@ -2,7 +2,7 @@
  * What the groups of this node wait for, for `status` and `why` on every node. No decision depends on it.
  *
  * Only the executor knows the deadline of an action, because progress moves it and a stall of the storage holds it.
- * So the runtime adds these waits to each heartbeat, and the driver sees only those of its peers.
+ * So `liveness.ts` adds these waits to each heartbeat, and the driver sees only those of its peers.
  */
 import type { OwnerWait } from '../../../detector/heartbeat.ts';
 import type { GroupId, Millis } from '../../../lib/ids.ts';

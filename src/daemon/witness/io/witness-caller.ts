@@ -5,6 +5,8 @@ import { HoldfastError, messageOf } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import { withDeadline } from '../../../linux/deadline.ts';
 import type { WitnessCommand } from '../../../raft/witness/proxy.ts';
+import type { Output } from '../../effects.ts';
+import type { OfKind } from '../../events.ts';
 import type { Ports } from '../../world.ts';
 import type { Roster, WitnessAnswer, WitnessStore } from '../store.ts';
 import { parseRecord, recordText } from './record-text.ts';
@@ -22,6 +24,15 @@ export class WitnessCaller {
 
   constructor(ports: Ports) {
     this.#ports = ports;
+  }
+
+  perform(output: OfKind<Output, 'use-witness' | 'ask-witness'>): void {
+    if (output.kind === 'use-witness') this.use(output.address);
+    else void this.ask(output.command);
+  }
+
+  stop(): void {
+    this.use(null);
   }
 
   /** Null closes the store. */
@@ -57,7 +68,7 @@ export class WitnessCaller {
   async tryOut(address: string): Promise<WitnessAnswer> {
     const other = new WitnessCaller(this.#ports);
     other.use(address);
-    return await other.#answer({ kind: 'read' }, TRIAL_LIMIT_MS).finally(() => other.use(null));
+    return await other.#answer({ kind: 'read' }, TRIAL_LIMIT_MS).finally(() => other.stop());
   }
 
   /** After `timeoutMs`, it asks `mayWait` again and again. */
@@ -69,7 +80,7 @@ export class WitnessCaller {
     const { clock, node } = this.#ports;
     const askedMs = clock.now();
     const over = new AbortController();
-    const work = this.#perform(command, over.signal).catch(failed);
+    const work = this.#call(command, over.signal).catch(failed);
     for (let waitMs = timeoutMs; ; waitMs = soonMs(node.config.timeouts)) {
       const limit = { clock, timeoutMs: waitMs, work: () => work, late: () => null };
       const answer = await withDeadline<WitnessAnswer | null>(limit);
@@ -80,7 +91,7 @@ export class WitnessCaller {
     return failed(`no answer within ${Math.round(clock.now() - askedMs)} ms`);
   }
 
-  async #perform(command: WitnessCommand, signal: AbortSignal): Promise<WitnessAnswer> {
+  async #call(command: WitnessCommand, signal: AbortSignal): Promise<WitnessAnswer> {
     const store = await this.#store;
     if (store === undefined) return failed('this node has no path to a witness');
     if (command.kind === 'read')
