@@ -9,14 +9,18 @@
 import type { Command } from './command.ts';
 import type { ResourceDefinition } from './definition.ts';
 import { isMirror, mirrorSettings } from './mirror.ts';
+import type { ClusterState } from './state.ts';
 
 /** The level at which every log begins. */
 export const FIRST_LEVEL = 1;
 
 /**
- * The level of release 0.2.0, the oldest that may be a member. The leader raises a cluster to it before anything runs.
- * Only the state machine knows the rules below it, because a log keeps its first entries until it is compacted.
+ * The level of the previous release, 0.3.0, which is the oldest that may be a member. A cluster is raised to it before
+ * anything else is committed. Only the state machine knows the rules below it, for the replay of stored entries.
  */
+export const MINIMUM_LEVEL = 3;
+
+/** The level of release 0.2.0. */
 export const BASE_LEVEL = 2;
 
 /** The highest level that this release knows. */
@@ -188,6 +192,11 @@ function isBaseResource(resource: ResourceDefinition): boolean {
 export function commonLevel(announced: readonly (number | undefined)[]): number {
   if (announced.length === 0) return 0;
   return Math.min(FEATURE_LEVEL, ...announced.map((level) => level ?? 0));
+}
+
+/** An old release has run the cluster. One that has never had an epoch gets its level from `planner/bootstrap.ts`. */
+export function isOutdated({ level, firstEpoch, lastEpoch, clusterId }: ClusterState): boolean {
+  return level < MINIMUM_LEVEL && clusterId !== null && lastEpoch >= firstEpoch;
 }
 
 /** Whether the command must wait until the level has been raised. */

@@ -40,6 +40,7 @@ import { Leader } from './planner/leader.ts';
 import { TimeoutsChanger } from './planner/timeouts-changer.ts';
 import { EarlyElection } from './raft/early-election.ts';
 import { EntryCheck } from './raft/entry-check.ts';
+import { MinimumLevel } from './raft/minimum-level.ts';
 import { Proposals } from './raft/proposals.ts';
 import { RaftLoop } from './raft/raft-loop.ts';
 import { bootstrapConfiguration, raftOptions } from './raft/raft-options.ts';
@@ -128,6 +129,7 @@ export class Driver implements NodeContext {
   readonly raft: RaftLoop;
   readonly replica: Replica;
   readonly entryCheck = new EntryCheck(this);
+  readonly minimumLevel = new MinimumLevel(this);
   readonly proposals = new Proposals(this);
   readonly reads = new Reads(this);
   readonly witness = new WitnessLink(this);
@@ -518,7 +520,7 @@ export class Driver implements NodeContext {
     if (asker.kind === 'planner') this.tell({ ...asker, kind: 'settled', outcome }, this.leader);
     if (asker.kind === 'evidence') this.tell({ ...asker, kind: 'settled' }, this.evidence);
     if (asker.kind === 'start') {
-      this.tell({ kind: 'caught-up' }, this.bootReport);
+      this.tell({ kind: 'caught-up' }, this.minimumLevel, this.bootReport);
       this.tell({ kind: 'caught-up' }, this.groups, this.volumes, this.locks, this.lateStops);
     }
   }

@@ -10,10 +10,8 @@
 
 import type { Applied } from '../cluster/apply/apply.ts';
 import type { Command } from '../cluster/command.ts';
-import { BASE_LEVEL } from '../cluster/level.ts';
 import { soonMs } from '../cluster/timing.ts';
-import type { Millis, NodeId } from '../lib/ids.ts';
-import { PROBLEMS } from '../lib/problems.ts';
+import type { Millis } from '../lib/ids.ts';
 import type { ControlMessage } from '../mesh/control.ts';
 import type { MeshEvent } from '../mesh/mesh.ts';
 import { mirrorAgent } from '../resources/storage/mirror/agent.ts';
@@ -51,8 +49,6 @@ export class Runtime {
   readonly #liveness: Liveness;
   readonly #clients: Clients | undefined;
   readonly #volumes: Volumes;
-  /** Each is reported once. */
-  readonly #peersOfOldRelease = new Set<NodeId>();
   readonly #reactor: Reactor;
   /** Requests of operators that wait for their `answer`. */
   readonly #requests = new Map<number, (outcome: Applied | null) => void>();
@@ -315,21 +311,10 @@ export class Runtime {
   #fromMesh(event: MeshEvent): void {
     if (event.kind === 'heartbeat') {
       const heartbeat = this.#liveness.takeKey(event.heartbeat);
-      if (heartbeat.level < BASE_LEVEL) this.#reportOldRelease(heartbeat.from);
       this.post({ ...event, heartbeat: this.#members.verified(heartbeat) });
     } else if (event.kind === 'raft') this.post({ kind: 'message', message: event.message });
     else if (event.kind === 'control') this.#receive(event.message);
     else this.post(event);
-  }
-
-  #reportOldRelease(node: NodeId): void {
-    if (this.#peersOfOldRelease.has(node)) return;
-    this.#peersOfOldRelease.add(node);
-    const code = 'RELEASE_TOO_OLD';
-    this.world.logger.error(`node ${node} runs release 0.1.0`, {
-      code,
-      detail: PROBLEMS[code].remedy,
-    });
   }
 
   #receive(message: ControlMessage): void {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { FEATURE_LEVEL, MINIMUM_LEVEL } from '../../src/cluster/level.ts';
 import { encode } from '../../src/lib/codec.ts';
 import { parseAddress, sourceAddress, toMultiaddr } from '../../src/mesh/address.ts';
 import { RefusalLog } from '../../src/mesh/refusal-log.ts';
@@ -41,8 +42,16 @@ describe('greeting', () => {
   test('what is expected is accepted', () => {
     expect(judgeHello(encodeHello(hello), expected)).toEqual({
       ok: true,
-      value: { ...hello, version: 1 },
+      value: { ...hello, level: FEATURE_LEVEL, version: 1 },
     });
+  });
+
+  /** Releases up to 0.3.0 announce no level, and the oldest ones no release either. */
+  const greetingOf = (fields: object) =>
+    encode({ versions: { oldest: 1, newest: 1 }, ...hello, ...fields });
+
+  test('the previous release is accepted', () => {
+    expect(judgeHello(greetingOf({ release: '0.3.0' }), expected).ok).toBe(true);
   });
 
   test.each([
@@ -50,6 +59,9 @@ describe('greeting', () => {
     ['WRONG_NODE', encodeHello({ ...hello, node: 'b' })],
     ['WRONG_INTERCONNECT', encodeHello({ ...hello, interconnect: 'blue' })],
     ['WRONG_VERSION', encode({ versions: { oldest: 2, newest: 2 }, whatever: 'came later' })],
+    ['RELEASE_TOO_OLD', greetingOf({ release: '0.2.0' })],
+    ['RELEASE_TOO_OLD', greetingOf({})],
+    ['RELEASE_TOO_OLD', encodeHello({ ...hello, level: MINIMUM_LEVEL - 1 })],
     ['FRAME_GARBLED', encode({ versions: { oldest: 1, newest: 1 } })],
     ['FRAME_GARBLED', encode({ versions: { oldest: 1, newest: 1 }, ...hello, incarnation: -1 })],
     ['FRAME_GARBLED', encode('hello')],

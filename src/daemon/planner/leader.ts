@@ -8,6 +8,7 @@
 
 import type { Applied } from '../../cluster/apply/apply.ts';
 import { type Command, groupNamedBy } from '../../cluster/command.ts';
+import { isOutdated } from '../../cluster/level.ts';
 import { groupCount } from '../../cluster/queries.ts';
 import { soonMs } from '../../cluster/timing.ts';
 import type { WaitTime } from '../../detector/heartbeat.ts';
@@ -221,6 +222,12 @@ export class Leader extends Part<
   }
 
   private plan(term: Term, now: Millis, wallMs: Millis): readonly Effect[] {
+    if (isOutdated(this.node.replica.state)) {
+      // The entry that raises the level wakes the leader (`raft/minimum-level.ts`).
+      term.isAwake = false;
+      term.nextLookMs = Infinity;
+      return [];
+    }
     const input = this.plannerInput(term, now, wallMs);
     const output = plan(input);
     term.groupAges.lost(output.lost, now, input.focus);

@@ -13,6 +13,8 @@
  *
  * When too many commands wait, a new one is refused. An owner makes a report only once, so that waits in a backlog.
  *
+ * Below the minimum feature level, only the command that raises it leaves. The others wait.
+ *
  * A commit through the witness keeps the other server from taking over, and a mere line of history is not worth that.
  * So while that server is away, a `resumed` waits, unless another entry has been committed without it.
  *
@@ -21,6 +23,7 @@
 import type { Applied } from '../../cluster/apply/apply.ts';
 import { encodeEnvelope } from '../../cluster/codec.ts';
 import type { Command, CommandEnvelope } from '../../cluster/command.ts';
+import { isOutdated } from '../../cluster/level.ts';
 import { HISTORY_LIMIT } from '../../cluster/state.ts';
 import { assert } from '../../lib/assert.ts';
 import type { Millis } from '../../lib/ids.ts';
@@ -106,6 +109,7 @@ export class Proposals extends Part<
         return [
           ...this.forwarded
             .splice(0)
+            .filter(({ command }) => !this.waitsForLevel(command))
             .flatMap((proposal) => this.append(proposal, now, event.wallMs)),
           ...[...this.pending.values()].flatMap((proposal) =>
             this.attempt(proposal, now, event.wallMs),
@@ -128,12 +132,13 @@ export class Proposals extends Part<
         );
       }
       case 'applied': {
+        if (isOutdated(event.before) && !isOutdated(event.after)) this.retryAll();
         const date = event.outcome.ok ? lateDateFor(event.envelope.command, this.node, now) : null;
         return [...this.applied(event), ...(date === null ? [] : [report(date)])];
       }
       case 'leadership':
         this.appended.clear();
-        for (const pending of this.pending.values()) pending.nextTryMs = 0;
+        this.retryAll();
         return [];
       case 'restore': {
         // The snapshot may hide that a request was applied. The leader would ignore it, so it gets a new id.
@@ -161,6 +166,14 @@ export class Proposals extends Part<
   private get reliesOnWitness(): boolean {
     const { witness, members, detection } = this.node;
     return witness.isVoter && !members.peers.every((peer) => detection.isAlive(peer));
+  }
+
+  private waitsForLevel({ kind }: Command): boolean {
+    return kind !== 'set-level' && isOutdated(this.node.replica.state);
+  }
+
+  private retryAll(): void {
+    for (const pending of this.pending.values()) pending.nextTryMs = 0;
   }
 
   private submitDeferred(): void {
@@ -199,6 +212,7 @@ export class Proposals extends Part<
     if (now >= pending.deadlineMs) return this.expire(pending);
     if (now < pending.nextTryMs) return [];
     pending.nextTryMs = now + Math.min(1_000, config.timeouts.electionTimeoutMs);
+    if (this.waitsForLevel(pending.command)) return [];
     const command = aged(pending.command, now - pending.submittedMs);
     if (leads) return this.append({ ...request, command }, now, wallMs);
     if (raft.leader === null) return [];

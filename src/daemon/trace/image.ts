@@ -78,6 +78,7 @@ import { MajorityWatch } from '../planner/majority-watch.ts';
 import { TimeoutsChanger } from '../planner/timeouts-changer.ts';
 import { EarlyElection } from '../raft/early-election.ts';
 import { EntryCheck } from '../raft/entry-check.ts';
+import { MinimumLevel } from '../raft/minimum-level.ts';
 import { Proposals } from '../raft/proposals.ts';
 import { RaftLoop } from '../raft/raft-loop.ts';
 import { Reads } from '../raft/reads.ts';
@@ -165,6 +166,7 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   Membership,
   MemberRun,
   BootReport,
+  MinimumLevel,
   LateStops,
   Reannouncer,
   OwnerExtension,

@@ -30,9 +30,8 @@ export const DAEMON = {
   },
   RELEASE_TOO_OLD: {
     cause:
-      'release 0.1.0 was the last to use this data directory, or a member still runs that release',
-    remedy:
-      'install and start release 0.2.0 on every member first, and then upgrade to this release',
+      'a member runs a release before 0.3.0, and this release runs only beside the previous one',
+    remedy: 'stop the daemons of all such members, upgrade them, and start them again',
   },
   DATA_FORMAT_UNKNOWN: {
     cause: 'a newer release wrote the data, in a format that this release cannot read',

@@ -4,6 +4,7 @@
  * work together. Both sides apply the same rules, so both report the same fault.
  */
 import { z } from 'zod';
+import { FEATURE_LEVEL, MINIMUM_LEVEL } from '../../cluster/level.ts';
 import { encode } from '../../lib/codec.ts';
 import { type Result, success } from '../../lib/result.ts';
 import { counter, id } from '../../lib/schema.ts';
@@ -27,13 +28,15 @@ const helloSchema = z.object({
   incarnation: counter,
   /** The incarnation of the receiver's node to which the sender already has this link. */
   linkedTo: counter.optional(),
-  /** The version of Holdfast, only for `status`. */
+  /** The version of Holdfast. */
   release: id.optional(),
+  /** The highest feature level that the sender knows. Releases up to 0.3.0 leave it out. */
+  level: counter.optional(),
 });
 export type Hello = Readonly<z.infer<typeof helloSchema>>;
 
 export function encodeHello(hello: Hello, versions = PROTOCOL_VERSIONS): Uint8Array {
-  return encode({ versions, ...hello });
+  return encode({ versions, level: FEATURE_LEVEL, ...hello });
 }
 
 export function encodeFarewell(versions: VersionRange): Uint8Array {
@@ -63,7 +66,15 @@ export function judgeHello(
   if (interconnect !== expected.interconnect) {
     return refusal('WRONG_INTERCONNECT', `the peer calls this interconnect ${interconnect}`);
   }
+  if (isTooOld(hello.value)) {
+    return refusal('RELEASE_TOO_OLD', 'it runs a release before 0.3.0');
+  }
   return success({ ...hello.value, version: version.value });
+}
+
+/** Such a peer could neither read the entries of this release, nor lead by its rules. */
+function isTooOld({ level, release = '' }: Hello): boolean {
+  return level === undefined ? !release.startsWith('0.3.') : level < MINIMUM_LEVEL;
 }
 
 /**

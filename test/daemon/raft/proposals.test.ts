@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { decodeEnvelope } from '../../../src/cluster/codec.ts';
 import type { Command } from '../../../src/cluster/command.ts';
+import { BASE_LEVEL, MINIMUM_LEVEL } from '../../../src/cluster/level.ts';
 import type { Asker, Effect } from '../../../src/daemon/effects.ts';
 import { Proposals, type ProposalsEvent } from '../../../src/daemon/raft/proposals.ts';
 import { applyAll, serving } from '../../cluster/a-cluster.ts';
@@ -17,8 +18,10 @@ const STANDBY: Command = {
 const PLANNER = { kind: 'planner', key: 'k', term: 1 } as const;
 const INVITE = { kind: 'invite', peerId: 'key', node: null, role: 'voter', by: 'op' } as const;
 
-function aProposer(leader: string | null = 'node1') {
-  const state = applyAll(serving, { ...INVITE, expiresAtMs: TURN_ENDED.wallMs });
+const RAISE: Command = { kind: 'set-level', level: MINIMUM_LEVEL };
+
+function aProposer(leader: string | null = 'node1', level = MINIMUM_LEVEL) {
+  const state = applyAll({ ...serving, level }, { ...INVITE, expiresAtMs: TURN_ENDED.wallMs });
   const node = aNode({ raft: { leader }, replica: { state }, witness: { isVoter: false } });
   const proposals = new Proposals(node);
   const effects: Effect[] = [];
@@ -32,6 +35,11 @@ function aProposer(leader: string | null = 'node1') {
       step({ kind: 'propose', from, to: 'node1', requestId, incarnation: 3, command }),
     endTurn: (now: number) => step(TURN_ENDED, now),
     elect: (next: string) => step(elect(node, next)),
+    raise: () => {
+      const after = applyAll(state, RAISE);
+      Object.assign(node.replica, { state: after });
+      step(applied({ before: state, after }));
+    },
     sent: () => messages(effects),
     outcomes: () => ofKind(effects, 'settled').map(({ outcome }) => outcome),
     /** The request ids of the entries that went to Raft. */
@@ -42,6 +50,28 @@ function aProposer(leader: string | null = 'node1') {
       }),
   };
 }
+
+describe('below the minimum level', () => {
+  it('a leader appends only the rise, and the waiting commands at once after it', () => {
+    const proposer = aProposer('node1', BASE_LEVEL);
+    proposer.submit();
+    proposer.receive('node2', 8);
+    proposer.receive('node2', 9, RAISE);
+    proposer.endTurn(0);
+    expect([proposer.logged(), proposer.sent(), proposer.outcomes()]).toEqual([[9], [], []]);
+    proposer.raise();
+    proposer.endTurn(1);
+    expect(proposer.logged()).toEqual([9, 1]);
+  });
+
+  it('a follower sends only the rise, because an older leader would refuse newer commands', () => {
+    const proposer = aProposer('node2', BASE_LEVEL);
+    proposer.submit();
+    proposer.submit(Infinity, { kind: 'owner' }, RAISE);
+    proposer.endTurn(0);
+    expect(proposer.sent()).toMatchObject([{ command: RAISE }]);
+  });
+});
 
 describe('a command of this node', () => {
   it('is put into its own log once, however long the commit takes', () => {
