@@ -97,14 +97,6 @@ export const TRIALS: readonly Trial[] = [
     ],
   },
   {
-    name: 'mirror',
-    on: 'node1',
-    resources: [
-      { type: 'mirror', legs: { node1: '/dev/vdb', node2: '/dev/vdb' } },
-      mounted('mirror'),
-    ],
-  },
-  {
     name: 'network',
     on: 'node1',
     resources: [
@@ -157,6 +149,15 @@ export const TRIALS: readonly Trial[] = [
     type: 'power-fence',
     devices: ['node1', 'node2'].map((node) => ({ node, program: '/bin/false' })),
   }),
+  // `mirror create` gives node2 five seconds for an answer. Its emulated CPU has them only after its own groups serve.
+  {
+    name: 'mirror',
+    on: 'node1',
+    resources: [
+      { type: 'mirror', legs: { node1: '/dev/vdb', node2: '/dev/vdb' } },
+      mounted('mirror'),
+    ],
+  },
 ];
 
 export const resourcesOf = (trial: Trial, identity: string): readonly Resource[] =>
