@@ -8,7 +8,7 @@ import { dirname, join, normalize, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { blockingProblems, EXCEPTIONS } from './tools/blocking-calls.ts';
-import { GUARDIAN, isAdapter, isIn, isPure } from './tools/pure-files.ts';
+import { DAEMON_SUBJECTS, GUARDIAN, isAdapter, isIn, isPure } from './tools/pure-files.ts';
 import { PATH_EXCEPTIONS, unsafePathProblems } from './tools/unsafe-paths.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -173,6 +173,37 @@ function styleProblems(source: Source): string[] {
   ];
 }
 
+/** The folders of the three largest modules. A new one is a new subject, and gets a line in its module's page. */
+const SUBJECTS: Readonly<Record<string, readonly string[]>> = {
+  daemon: [...DAEMON_SUBJECTS, 'questions', 'trace'],
+  resources: ['storage', 'network', 'programs', 'services', 'prerequisites'],
+  operator: ['api', 'server', 'orders', 'status', 'explain', 'metrics', 'notify', 'what-if'],
+};
+/** What joins the subjects. */
+const TOP_OF_DAEMON =
+  /^(README|context|driver|effects|end-request|events|leave|lifecycle|reactor|runtime|systemd-watchdog|world)\./;
+const DRAWER = /\/(adapters|types|views?|common|shared|misc)\//;
+
+/** The rule for a new file in `src/README.md`. Tests have the same shape, and a folder for what they share. */
+function placeProblems({ path }: Source): string[] {
+  const [top = '', module = '', second = '', third] = path.split('/');
+  const isTest = top === 'test';
+  if (top !== 'src' && !(isTest && module in SUBJECTS)) return [];
+  if (DRAWER.test(path)) return [`${path}: lies in a drawer (sort it by its subject)`];
+  if (path.includes('/io/') && !(module === 'daemon' && DAEMON_SUBJECTS.includes(second)))
+    return [`${path}: only a subject of the daemon has an io/`];
+  if (third === undefined)
+    return module === 'daemon' && !isTest && !TOP_OF_DAEMON.test(second)
+      ? [`${path}: belongs in the folder of its subject`]
+      : [];
+  const isShared = isTest && ['support', 'scenarios'].includes(second);
+  return isShared || (SUBJECTS[module]?.includes(second) ?? true)
+    ? []
+    : [
+        `${path}: ${second} is no subject of ${module} (see "Where a new file goes" in src/README.md)`,
+      ];
+}
+
 /** Imports may stand before the opening comment. */
 function hasDocOnTop(text: string): boolean {
   const rest = text.replace(/^(import[\s\S]*?;\n)+/, '').trimStart();
@@ -266,6 +297,7 @@ function propertyProblems({ path, text }: Source): string[] {
 }
 
 const CHECKS_OF_ANY_FILE = [
+  placeProblems,
   propertyProblems,
   workplaceProblems,
   socketProblems,
@@ -424,6 +456,26 @@ describe('each rule reports a file that breaks it', () => {
       { path: 'src/raft/x.ts', text: '/** x */\nexport const t = Date.now();' },
       /is pure/,
     ],
+    [
+      'a clock in a part of the daemon',
+      { path: 'src/daemon/witness/x.ts', text: '/** x */\nexport const t = Date.now();' },
+      /is pure/,
+    ],
+    [
+      'a part that imports its io',
+      { path: 'src/daemon/lease/x.ts', text: "/** x */\nimport { a } from './io/y.ts';" },
+      /is pure, yet imports/,
+    ],
+    ...(
+      [
+        ['a folder for a kind of code', 'src/lease/adapters/x.ts', /lies in a drawer/],
+        ['a folder of the daemon without a subject', 'src/daemon/peers/x.ts', /no subject/],
+        ['a type outside the families', 'src/resources/flag/agent.ts', /no subject/],
+        ['a test outside the shape of src', 'test/operator/cli/x.test.ts', /no subject/],
+        ['a part beside the driver', 'src/daemon/x.ts', /folder of its subject/],
+        ['an io/ that would escape the rules of pure code', 'src/raft/io/x.ts', /has an io/],
+      ] as const
+    ).map(([name, path, expected]) => [name, { path, text: '' }, expected] as const),
     [
       'a process started outside src/linux',
       { path: 'src/daemon/x.ts', text: "/** x */\nimport { spawn } from 'node:child_process';" },

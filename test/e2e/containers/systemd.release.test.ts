@@ -1,7 +1,7 @@
 /**
  * The Debian package on a machine with a running systemd (a container whose first process it is):
  * installed, skipped without a configuration, started, watched, ended hard and in order, removed,
- * purged. Then dpkg and rpm upgrade the packages of the previous release.
+ * purged. Then dpkg and rpm upgrade the packages of the previous release, and take that back.
  * One node alone: what the others would do is told elsewhere.
  */
 import { execFileSync } from 'node:child_process';
@@ -279,6 +279,7 @@ describe('an upgrade from the previous release', () => {
     tool: 'dpkg',
     install: (name: string, version: string) => `dpkg --install /root/all/${name}_${version}_*.deb`,
     erase: (name: string) => `dpkg --purge ${name}`,
+    remove: 'dpkg --remove holdfast',
     /** apt may unpack many other packages before it configures this one. */
     unpack: 'dpkg --unpack /root/all/holdfast_9.9.9_*.deb',
     finish: 'dpkg --configure holdfast',
@@ -286,8 +287,9 @@ describe('an upgrade from the previous release', () => {
   const RPM = {
     tool: 'rpm',
     install: (name: string, version: string) =>
-      `rpm -U --nodeps /root/all/${name}-${version}-*.rpm`,
+      `rpm -U --oldpackage --nodeps /root/all/${name}-${version}-*.rpm`,
     erase: (name: string) => `rpm --erase ${name} && rm -rf /etc/${name} /var/lib/${name}`,
+    remove: 'rpm --erase holdfast',
     unpack: 'rpm -U --nodeps --nopost /root/all/holdfast-9.9.9-*.rpm',
     /** Without a reload, so systemd runs the `ExecStopPost` of the old unit. */
     finish: 'systemctl restart holdfast',
@@ -303,7 +305,7 @@ describe('an upgrade from the previous release', () => {
     inside(`rm -f /etc/default/${WITNESS}; ip address flush dev eth0 to ${ADDRESS}`);
   });
 
-  describe.each([DPKG, RPM])('by $tool', ({ install, erase, unpack, finish }) => {
+  describe.each([DPKG, RPM])('by $tool', ({ install, erase, remove, unpack, finish }) => {
     async function servePrevious(): Promise<void> {
       inside(install('holdfast', '1.0.0'));
       onTestFinished(() => {
@@ -343,6 +345,47 @@ describe('an upgrade from the previous release', () => {
       await expectAdoptionAfter(finish);
       expect(leftOver().groups).toEqual(before.groups);
       expectUpgraded();
+    });
+
+    /** node2 is admitted and never starts, so the feature level stays. The new release starts the application. */
+    async function tryUpgrade(): Promise<void> {
+      await servePrevious();
+      const [token] = /\bhf\d+\.[\w-]+/.exec(inside('holdfast invite --node node2')) ?? [];
+      const addresses = '--address lan-a=127.0.0.1:7401 --address lan-b=127.0.0.2:7401';
+      inside(`echo ${token} | holdfast join ${addresses} --data-directory $(mktemp -d -p /root)`);
+      await expectAdoptionAfter(install('holdfast', '9.9.9'));
+      inside('holdfast restart web');
+      expectUpgraded();
+    }
+
+    async function expectTakenBack(): Promise<void> {
+      await serving();
+      expect(programOf(mainPid())).toBe('/usr/lib/holdfast/bin/node');
+      expect(applications()).toBe(1);
+      inside(`bash -c '${KNOCK}' ${ADDRESS}`);
+      inside('holdfast stop web');
+      expect(applications()).toBe(0);
+    }
+
+    test('is taken back as the manual says, until the last member has it', async () => {
+      await tryUpgrade();
+      inside('holdfast stop web');
+      inside(remove);
+      inside(install('holdfast', '1.0.0'));
+      inside('systemctl enable --now holdfast');
+      await waitFor('the group can be started', () =>
+        inside('holdfast start web >/dev/null 2>&1 && echo yes || true').endsWith('yes'),
+      );
+      await expectTakenBack();
+    });
+
+    test('leaves one application if it is taken back while the node serves', async () => {
+      await tryUpgrade();
+      const epoch = () => leftOver().groups[0]?.epoch ?? 0;
+      const before = epoch();
+      inside(install('holdfast', '1.0.0'));
+      await waitFor('the group has started again', () => epoch() > before);
+      await expectTakenBack();
     });
 
     test('restarts the witness with its key', async () => {
