@@ -7,7 +7,7 @@
  */
 import type { CommandOf } from './command.ts';
 import { firstIssuedKeys } from './issued-keys.ts';
-import { FIRST_LEVEL, IDENTITY_LEVEL } from './level.ts';
+import { IDENTITY_LEVEL, isFounding } from './level.ts';
 import type { ClusterState } from './state.ts';
 
 /** What reservation keys and virtual MACs are derived from. No name has a `#`. */
@@ -20,8 +20,7 @@ export function uniqueNameOf({
 
 /** Whether the entry that sets this level founds the cluster, and so may give it an identity. */
 export function takesIdentity(state: ClusterState, level: number): boolean {
-  const isNew = state.level === FIRST_LEVEL && state.lastEpoch < state.firstEpoch;
-  return isNew && level >= IDENTITY_LEVEL;
+  return isFounding(state) && level >= IDENTITY_LEVEL;
 }
 
 /** What the state gains with this entry: at `IDENTITY_LEVEL`, either an identity or the record of keys. */

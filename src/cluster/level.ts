@@ -194,6 +194,11 @@ export function commonLevel(announced: readonly (number | undefined)[]): number 
   return Math.min(FEATURE_LEVEL, ...announced.map((level) => level ?? 0));
 }
 
+/** The cluster has neither got its first level nor had an epoch. */
+export function isFounding({ level, firstEpoch, lastEpoch }: ClusterState): boolean {
+  return level === FIRST_LEVEL && lastEpoch < firstEpoch;
+}
+
 /** An old release has run the cluster. One that has never had an epoch gets its level from `planner/bootstrap.ts`. */
 export function isOutdated({ level, firstEpoch, lastEpoch, clusterId }: ClusterState): boolean {
   return level < MINIMUM_LEVEL && clusterId !== null && lastEpoch >= firstEpoch;

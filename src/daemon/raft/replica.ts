@@ -1,6 +1,7 @@
 /**
  * This node's copy of the cluster state. The replica applies each committed entry once, in order, and
- * asks for a snapshot when the log has grown.
+ * asks for a snapshot when the log has grown. It also does so when the feature level has risen. Otherwise a quiet
+ * cluster would keep the entries of an old release for years, and replay them at each start.
  *
  * An unreadable entry stops the process with CORRUPT_ENTRY. Skipping it would split the replicas.
  */
@@ -9,6 +10,7 @@ import { apply, applyEntry } from '../../cluster/apply/apply.ts';
 import { type Corrupt, decodeEnvelope, decodeState, encodeState } from '../../cluster/codec.ts';
 import type { Command } from '../../cluster/command.ts';
 import { linesOf } from '../../cluster/history.ts';
+import { isFounding } from '../../cluster/level.ts';
 import { type ClusterState, emptyState, HISTORY_LIMIT } from '../../cluster/state.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Result } from '../../lib/result.ts';
@@ -31,6 +33,8 @@ export class Replica extends Part<keyof Node> {
   private readonly compactEvery: number;
   private readonly historyLimit: number;
   private snapshotIndex = 0;
+  /** Since the last snapshot. */
+  private hasLevelRisen = false;
 
   constructor(node: Node, compactEvery = COMPACT_EVERY, historyLimit = HISTORY_LIMIT) {
     super(node);
@@ -47,9 +51,12 @@ export class Replica extends Part<keyof Node> {
         this.appliedIndex = event.meta.index;
         this.appliedTerm = event.meta.term;
         this.snapshotIndex = event.meta.index;
+        this.hasLevelRisen = false;
         return [];
       case 'turn-ended': {
-        if (this.appliedIndex - this.snapshotIndex < this.compactEvery) return [];
+        const hasGrown = this.appliedIndex - this.snapshotIndex >= this.compactEvery;
+        if (!hasGrown && !this.hasLevelRisen) return [];
+        this.hasLevelRisen = false;
         this.snapshotIndex = this.appliedIndex;
         const meta = this.node.raft.snapshotMeta(this.appliedIndex);
         return [{ kind: 'compact', meta, state: encodeState(this.state) }];
@@ -66,6 +73,7 @@ export class Replica extends Part<keyof Node> {
     const before = this.state;
     const { state: after, outcome } = applyEntry(before, index, envelope, this.historyLimit);
     this.state = after;
+    this.hasLevelRisen ||= after.level > before.level && !isFounding(before);
     const history = linesOf(after, index);
     return [{ kind: 'applied', index, envelope, outcome, history, before, after }];
   }

@@ -37,6 +37,19 @@ describe('a snapshot', () => {
     expect(replica.snapshot()).toBeNull();
   });
 
+  test('is taken once when the level rises, but not for the first level of a new cluster', () => {
+    const replica = new AReplica();
+    replica.commit([{ kind: 'command', index: 1, term: 1, data }]);
+    const snapshotAfter = (level: number) => {
+      const index = replica.appliedIndex + 1;
+      const envelope = { origin: 'n1', incarnation: 1, requestId: index };
+      const raise = encodeEnvelope({ ...envelope, command: { kind: 'set-level', level } });
+      replica.commit([{ kind: 'command', index, term: 1, data: raise }]);
+      return replica.snapshot()?.meta.index;
+    };
+    expect([2, 3, 3, 4].map(snapshotAfter)).toEqual([undefined, 3, undefined, 5]);
+  });
+
   test('brings back what was applied', () => {
     const replica = new AReplica(1);
     replica.commit([{ kind: 'command', index: 1, term: 1, data }]);
