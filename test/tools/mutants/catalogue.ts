@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { CONTROLS } from './controls.ts';
 import { LAB_ONLY } from './lab-only.ts';
+import { LEADER } from './leader.ts';
 import { type Mutant, mutated } from './mutant.ts';
 import { NEEDLESS_HARM } from './needless-harm.ts';
 import { RAFT } from './raft/index.ts';
@@ -10,7 +11,7 @@ import { SYSTEM } from './system/index.ts';
 import { editsOf } from './system/system-mutant.ts';
 
 /** Each one names the test that catches it. The simulation hunts the mutants of `SYSTEM`. */
-export const HUNTED_BY_TESTS: readonly Mutant[] = [...RAFT, ...NEEDLESS_HARM];
+export const HUNTED_BY_TESTS: readonly Mutant[] = [...RAFT, ...NEEDLESS_HARM, ...LEADER];
 
 const ALL = [...HUNTED_BY_TESTS, ...CONTROLS, ...LAB_ONLY, ...SYSTEM.flatMap(editsOf)];
 

@@ -1,15 +1,14 @@
 /** What `expect` and `until` may ask of a plan, of what is committed, and of an operator's question. */
 import { memberOf } from '../../../../src/cluster/queries.ts';
 import { ranking } from '../../../../src/planner/placement.ts';
-import { canMove, type PlannerOutput } from '../../../../src/planner/planner.ts';
-import { maxPreflightAgeMs } from '../../../../src/planner/planner-input.ts';
+import { canMove } from '../../../../src/planner/planner.ts';
 import { canSetRole } from '../../../../src/planner/voters/change-role.ts';
 import { ScenarioFailure } from '../story.ts';
-import type { World } from './world.ts';
+import type { Plan, World } from './world.ts';
 
-export type Condition = (world: World, plan: PlannerOutput) => boolean;
+export type Condition = (world: World, plan: Plan) => boolean;
 type Words = readonly (string | undefined)[];
-type Form = readonly [RegExp, (world: World, plan: PlannerOutput, words: Words) => boolean];
+type Form = readonly [RegExp, (world: World, plan: Plan, words: Words) => boolean];
 
 const N = '([a-z][a-z0-9-]*)';
 const CODE = '([A-Z_]+)';
@@ -108,27 +107,27 @@ const ANSWERS: readonly Form[] = [
 ];
 
 const MEMBERS: readonly Form[] = [
-  form('the next voters are ([a-z0-9 ]+)', ({ electing }, _, [nodes]) => {
-    const { step } = electing.plan();
+  form('the next voters are ([a-z0-9 ]+)', (_, { members }, [nodes]) => {
+    const { step } = members;
     return step.kind === 'change' && step.target.voters.join(' ') === nodes;
   }),
-  form('the next learners are ([a-z0-9 ]+)', ({ electing }, _, [nodes]) => {
-    const { step } = electing.plan();
+  form('the next learners are ([a-z0-9 ]+)', (_, { members }, [nodes]) => {
+    const { step } = members;
     return step.kind === 'change' && step.target.learners.join(' ') === nodes;
   }),
-  form('the members are left alone', ({ electing }) => {
-    const { step, proposals } = electing.plan();
+  form('the members are left alone', (_, { members }) => {
+    const { step, proposals } = members;
     return step.kind === 'nothing' && proposals.length === 0;
   }),
-  form(`the lead goes to ${N}`, ({ electing }, _, [node]) => {
-    const { step } = electing.plan();
+  form(`the lead goes to ${N}`, (_, { members }, [node]) => {
+    const { step } = members;
     return step.kind === 'transfer' && step.to === node;
   }),
-  form(`${N} is struck off`, ({ electing }, _, [node]) =>
-    electing.plan().proposals.some(({ key }) => key === `remove:${node}`),
+  form(`${N} is struck off`, (_, { members }, [node]) =>
+    members.proposals.some(({ key }) => key === `remove:${node}`),
   ),
-  form(`member ${N} waits: ${CODE}`, ({ electing }, _, [node, code]) =>
-    electing.plan().waiting.some((waiting) => waiting.node === node && waiting.code === code),
+  form(`member ${N} waits: ${CODE}`, (_, { members }, [node, code]) =>
+    members.waiting.some((waiting) => waiting.node === node && waiting.code === code),
   ),
 ];
 
@@ -146,12 +145,8 @@ function form(source: string, holds: Form[1]): Form {
 }
 
 function codeOf(world: World, node: string | undefined, name: string | undefined): string | null {
-  const input = world.input();
-  const { state, view } = input;
-  const age = maxPreflightAgeMs(input);
-  const order = { first: null, last: null };
   const group = world.group(name ?? '');
-  const all = ranking({ state, view, group, maxPreflightAgeMs: age, ...order });
+  const all = ranking({ ...world.moveQuestion(), group, first: null, last: null });
   const candidate = all.find((ranked) => ranked.node === node);
   if (candidate === undefined) throw new ScenarioFailure(`${node} is no member`);
   return candidate.code;

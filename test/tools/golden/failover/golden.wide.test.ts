@@ -4,10 +4,14 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { GroupAges } from '../../../../src/planner/group-ages.ts';
+import { callWithMutant } from '../../mutants/call.ts';
+import { LEADER } from '../../mutants/leader.ts';
 import { difference } from '../difference.ts';
 import { tell } from '../story.ts';
 import { examine, SUITES, scenariosOf } from '../suites.ts';
+import { failureOfScenario } from './failure.ts';
 import type { Sabotage } from './sabotage.ts';
 import { FailoverStage, titlesOf } from './stage.ts';
 
@@ -99,6 +103,8 @@ describe('controls', () => {
   });
 });
 
+const UNMET = /(not so|still not): /;
+
 const CHOSEN = [
   'asymmetric-hearing.txt',
   'elections.txt',
@@ -120,16 +126,38 @@ const NOTICED: Readonly<Record<Exclude<Sabotage, 'none'>, readonly string[]>> = 
   ],
   'suspects-are-dead': ['asymmetric-hearing.txt', 'elections.txt', 'leases.txt'],
   'witnesses-ignored': ['asymmetric-hearing.txt', 'elections.txt'],
-  'no-rest': ['elections.txt', 'nobody-fit.txt'],
   'deaf-nodes-hear': ['asymmetric-hearing.txt', 'nobody-fit.txt'],
 };
 
 describe('a planner that is wrong in one way is noticed', () => {
-  test.each(Object.entries(NOTICED))('%s', (sabotage, expected) => {
-    const failed = CHOSEN.filter((name) => {
-      const stage = new FailoverStage({ sabotage: sabotage as Sabotage });
-      return /(not so|still not): /.test(tell(name, textOf(name), stage).failure ?? '');
+  const noticedBy = (sabotage: Sabotage): readonly string[] =>
+    CHOSEN.filter((name) => {
+      const { failure } = tell(name, textOf(name), new FailoverStage({ sabotage }));
+      return UNMET.test(failure ?? '');
     });
-    expect(failed).toEqual(expected);
+
+  test.each(Object.entries(NOTICED))('%s', (sabotage, expected) => {
+    expect(noticedBy(sabotage as Sabotage)).toEqual(expected);
+  });
+
+  test('no-rest', () => {
+    const { observe } = GroupAges.prototype;
+    const spy = vi.spyOn(GroupAges.prototype, 'observe');
+    onTestFinished(() => spy.mockRestore());
+    spy.mockImplementation(function (this: GroupAges, state, view, now, focus) {
+      const ages = [...observe.call(this, state, view, now, focus)].map(([group, age]) => {
+        const failuresSinceMs = age.failuresSinceMs.map(() => now - 500_000);
+        return [group, { ...age, failuresSinceMs }] as const;
+      });
+      return new Map(ages);
+    });
+    expect(noticedBy('none')).toEqual(['elections.txt', 'nobody-fit.txt']);
+  });
+});
+
+describe('a break in the source of the leader fails an expectation', () => {
+  test.each(LEADER)('$name', async ({ name, caughtBy }) => {
+    const file = 'test/tools/golden/failover/failure.ts';
+    expect(await callWithMutant(name, file, failureOfScenario, caughtBy.test)).toMatch(UNMET);
   });
 });

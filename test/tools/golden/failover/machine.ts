@@ -2,7 +2,7 @@
  * One node of a scenario, as far as its heartbeats tell of it: what it knows to be committed, what it
  * runs, which groups it could take. It does what was committed, unless the scenario says otherwise.
  *
- * The failure detector is the product's own; it sees what the wire of world.ts lets through.
+ * The failure detector is the product's own; it sees what `wire.ts` lets through.
  */
 
 import { FEATURE_LEVEL } from '../../../../src/cluster/level.ts';
@@ -46,6 +46,8 @@ export class Machine {
   #detector: FailureDetector | null = null;
   #sequence = 0;
   #verified: readonly Verified[] = [];
+  /** By group, as `changedReports` last saw them. */
+  readonly #reports = new Map<GroupId, string>();
   nextDeadlineMs: Millis = Number.POSITIVE_INFINITY;
 
   constructor(node: NodeId) {
@@ -73,8 +75,12 @@ export class Machine {
     return effects;
   }
 
-  view(now: Millis): View {
-    return this.#detector?.view(now) ?? { self: this.node, nodes: {}, hears: [] };
+  hearsAlive(node: NodeId): boolean {
+    return this.#detector?.isAlive(node) ?? false;
+  }
+
+  view(now: Millis, only?: readonly GroupId[]): View {
+    return this.#detector?.view(now, only) ?? { self: this.node, nodes: {}, hears: [] };
   }
 
   /** As the newest one said it, with what it runs and hears now. */
@@ -84,7 +90,7 @@ export class Machine {
       incarnation: this.incarnation,
       sequence: this.#sequence,
       sentMs: now,
-      hears: this.view(now).hears,
+      hears: this.#detector?.hears() ?? [],
       lateMs: 0,
       preflight: this.#verified.map(({ atMs, ...preflight }) => ({
         ...preflight,
@@ -115,6 +121,19 @@ export class Machine {
         releasing: 'stopping',
       } as const;
       return [{ group, epoch, state: doing[phase] }];
+    });
+  }
+
+  /** The groups of which it says something else than at the last call. */
+  changedReports(): readonly GroupId[] {
+    const running = this.groups();
+    return Object.keys(this.known.groups).filter((name) => {
+      const local = running.find(({ group }) => group === name);
+      const verified = this.#verified.find(({ group }) => group === name);
+      const report = JSON.stringify([local, verified?.eligible, verified?.code]);
+      const before = this.#reports.get(name);
+      this.#reports.set(name, report);
+      return report !== before;
     });
   }
 

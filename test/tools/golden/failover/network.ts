@@ -2,7 +2,7 @@
  * Machines, the wire between them and one clock. Heartbeats leave all machines at the same moments
  * and arrive at once; a scenario begins 20 ms after such a moment.
  *
- * It moves no group and knows no plan: that is leader.ts.
+ * It moves no group and knows no plan: that is `world.ts`.
  */
 import type { ClusterState } from '../../../../src/cluster/state.ts';
 import type { DetectorEffect, DetectorEvent } from '../../../../src/detector/detector.ts';
@@ -16,16 +16,26 @@ export const BEGINNING_MS = 100_020;
 /** Long enough that everybody has heard everybody, and a silence before it is confirmed. */
 const WARM_UP_MS = 520;
 
+/** What runs on the machines, besides their failure detectors. */
+export type Daemons = {
+  readonly nextDeadlineMs: Millis;
+  booted(node: NodeId): void;
+  detected(machine: Machine, effect: DetectorEffect): void;
+  /** Everybody has sent and heard a heartbeat. */
+  heartbeatsHeard(): void;
+  /** All events of this moment have been delivered. */
+  endTurn(): void;
+};
+
 export class Network {
   readonly machines = new Map<NodeId, Machine>();
   readonly wire = new Wire();
   now: Millis = BEGINNING_MS;
   started = false;
-  readonly #onBeat: () => void;
+  readonly #daemons: Daemons;
 
-  /** `onBeat`: everybody has sent and heard a heartbeat. */
-  constructor(onBeat: () => void) {
-    this.#onBeat = onBeat;
+  constructor(daemons: Daemons) {
+    this.#daemons = daemons;
   }
 
   machine(node: NodeId): Machine {
@@ -45,33 +55,40 @@ export class Network {
     return [...this.machines.values()].filter(({ power }) => power === 'up');
   }
 
-  /** Somebody is down, or cannot be heard by everybody. */
-  get troubled(): boolean {
-    const { up } = this;
-    const deaf = up.some((a) => up.some((b) => !this.wire.reaches(a.node, b.node)));
-    return up.length < this.machines.size || deaf;
-  }
-
-  /** Everything has been as it is for a while. */
-  start(): void {
-    if (this.started) return;
+  /** Everything has been as it is for a while. `elect` is called at `electedMs`, before the scenario begins. */
+  start(electedMs: Millis, elect: () => void): void {
+    const warmUpMs = BEGINNING_MS - WARM_UP_MS;
     this.started = true;
-    this.now = BEGINNING_MS - WARM_UP_MS;
+    if (electedMs <= warmUpMs) {
+      this.now = electedMs;
+      elect();
+    }
+    this.now = warmUpMs;
     for (const machine of this.up) this.#begin(machine);
-    this.advance(WARM_UP_MS);
+    if (electedMs > warmUpMs) {
+      this.#runUntil(electedMs);
+      elect();
+    }
+    this.#runUntil(BEGINNING_MS);
   }
 
+  /** All that the scenario has done at this moment is one turn of the daemons. */
   advance(ms: Millis): void {
-    const until = this.now + ms;
+    this.#daemons.endTurn();
+    this.#runUntil(this.now + ms);
+  }
+
+  #runUntil(until: Millis): void {
     while (this.now < until) {
       const beatMs = (Math.floor(this.now / TIMEOUTS.heartbeatMs) + 1) * TIMEOUTS.heartbeatMs;
-      const deadlines = this.up.map(({ nextDeadlineMs }) => nextDeadlineMs);
+      const deadlines = [...this.up, this.#daemons].map(({ nextDeadlineMs }) => nextDeadlineMs);
       const next = Math.min(until, beatMs, ...deadlines.filter((at) => at > this.now));
       this.now = next;
       if (next === beatMs) this.#beat();
       for (const machine of this.up) {
         if (machine.nextDeadlineMs <= next) this.#detect(machine, { kind: 'deadline' });
       }
+      this.#daemons.endTurn();
     }
   }
 
@@ -110,6 +127,7 @@ export class Network {
     machine.incarnation += 1;
     machine.earlierLife = state.lastEpoch;
     machine.runs.clear();
+    this.#daemons.booted(node);
     if (this.started) this.#begin(machine);
   }
 
@@ -148,7 +166,7 @@ export class Network {
         }
       }
     }
-    this.#onBeat();
+    this.#daemons.heartbeatsHeard();
   }
 
   #detect(machine: Machine, event: DetectorEvent): void {
@@ -156,6 +174,7 @@ export class Network {
   }
 
   #perform(machine: Machine, effect: DetectorEffect): void {
+    this.#daemons.detected(machine, effect);
     if (effect.kind === 'probe') {
       const { node, over } = effect;
       const result = this.#probe(machine.node, node, over);

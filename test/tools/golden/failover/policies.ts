@@ -48,7 +48,7 @@ export const POLICIES: readonly Form[] = [
       const { state } = stage.world;
       const locationPreference = { node, expiresAtMs, by: 'op' };
       const moved = { ...assertDefined(state.groups[group], group), locationPreference };
-      stage.world.state = { ...state, groups: { ...state.groups, [group]: moved } };
+      stage.world.replica.state = { ...state, groups: { ...state.groups, [group]: moved } };
       return undefined;
     },
   ],

@@ -1,4 +1,5 @@
 /** What nodes report and what is committed of it, at the moment at which the scenario says so. */
+import type { Command } from '../../../../src/cluster/command.ts';
 import { hashOfSecret } from '../../../../src/cluster/teardown-hash.ts';
 import { type Form, N } from './form.ts';
 import type { FailoverStage } from './stage.ts';
@@ -31,17 +32,13 @@ export const REPORTS: readonly Form[] = [
         secret: null,
       }),
   ],
+  [`${N} gives ${N} up: ([A-Z_]+)${EPOCH}`, (stage, words) => stage.ask(givingUp(stage, words))],
   [
-    `${N} gives ${N} up: ([A-Z_]+)${EPOCH}`,
-    (stage, [node = '', group = '', code = '', epoch]) =>
-      stage.ask({
-        kind: 'takeover-failed',
-        group,
-        expectedEpoch: epochOf(stage, group, epoch),
-        node,
-        code,
-        detail: '',
-      }),
+    `${N} is about to give ${N} up: ([A-Z_]+)`,
+    (stage, words) => {
+      stage.running.announce(givingUp(stage, words));
+      return undefined;
+    },
   ],
   [
     `${N} has pledged for ${N}`,
@@ -62,6 +59,12 @@ export const REPORTS: readonly Form[] = [
     },
   ],
 ];
+
+function givingUp(stage: FailoverStage, words: readonly string[]): Command {
+  const [node = '', group = '', code = '', epoch] = words;
+  const expectedEpoch = epochOf(stage, group, epoch);
+  return { kind: 'takeover-failed', group, expectedEpoch, node, code, detail: '' };
+}
 
 function epochOf(stage: FailoverStage, group: string, given: string | undefined): number {
   return given === undefined ? stage.running.group(group).epoch : Number(given);

@@ -1,7 +1,8 @@
-/** Planners that are wrong in one way each: the scenarios must notice (controls in golden.wide.test.ts). */
+/** Leaders that are misled in one way each: the scenarios must notice (controls in golden.wide.test.ts). */
 
+import type { ClusterState } from '../../../../src/cluster/state.ts';
+import type { NodeContext } from '../../../../src/daemon/context.ts';
 import type { NodeView, View } from '../../../../src/detector/view.ts';
-import type { PlannerInput } from '../../../../src/planner/planner.ts';
 
 export type Sabotage =
   | 'none'
@@ -9,41 +10,36 @@ export type Sabotage =
   | 'everyone-is-fit'
   | 'suspects-are-dead'
   | 'witnesses-ignored'
-  | 'no-rest'
   | 'deaf-nodes-hear';
 
-export function sabotaged(how: Sabotage, input: PlannerInput): PlannerInput {
+type Ledger = NodeContext['ledger'];
+
+export function sabotagedLedger(how: Sabotage, ledger: Ledger): Ledger {
+  if (how !== 'leases-ignored') return ledger;
+  const none = () => 0;
+  return { longestLeaseMs: 0, remainderMs: none, remainderOfMs: none, shortWaitOfMs: none };
+}
+
+export function sabotagedView(how: Sabotage, view: View, state: ClusterState): View {
   switch (how) {
     case 'none':
-      return input;
     case 'leases-ignored':
-      return { ...input, ledger: { remainderMs: () => 0, shortWaitOfMs: () => 0 } };
+      return view;
     case 'everyone-is-fit':
-      return withNodes(input, (node) => ({
+      return withNodes(view, (node) => ({
         ...node,
-        preflight: Object.keys(input.state.groups).map((group) => {
+        preflight: Object.keys(state.groups).map((group) => {
           return { group, eligible: true, code: null, ageMs: 0 };
         }),
       }));
     case 'suspects-are-dead':
-      return withNodes(input, (node) =>
+      return withNodes(view, (node) =>
         node.state === 'suspect' ? { ...node, state: 'dead' } : node,
       );
     case 'witnesses-ignored':
-      return withNodes(input, (node) => ({ ...node, heardByOthers: false }));
-    case 'no-rest':
-      return {
-        ...input,
-        ages: new Map(
-          [...input.ages].map(([group, age]) => {
-            const longAgoMs = input.now - 500_000;
-            const failuresSinceMs = age.failuresSinceMs.map(() => longAgoMs);
-            return [group, { ...age, failuresSinceMs }];
-          }),
-        ),
-      };
+      return withNodes(view, (node) => ({ ...node, heardByOthers: false }));
     case 'deaf-nodes-hear':
-      return withNodes(input, (node) => ({
+      return withNodes(view, (node) => ({
         ...node,
         links: Object.fromEntries(
           Object.entries(node.links).map(([over, link]) => [over, { ...link, hearsUs: true }]),
@@ -52,10 +48,9 @@ export function sabotaged(how: Sabotage, input: PlannerInput): PlannerInput {
   }
 }
 
-function withNodes(input: PlannerInput, change: (node: NodeView) => NodeView): PlannerInput {
-  const nodes = Object.values(input.view.nodes).map(
+function withNodes(view: View, change: (node: NodeView) => NodeView): View {
+  const nodes = Object.values(view.nodes).map(
     (node) => [node.node, change(node)] satisfies [string, NodeView],
   );
-  const view: View = { ...input.view, nodes: Object.fromEntries(nodes) };
-  return { ...input, view };
+  return { ...view, nodes: Object.fromEntries(nodes) };
 }

@@ -4,6 +4,7 @@ import { FEATURE_LEVEL } from '../../../../src/cluster/level.ts';
 import { type GroupId, MAX_EPOCH, type NodeId } from '../../../../src/lib/ids.ts';
 import { definition, member } from '../../../cluster/a-cluster.ts';
 import { ScenarioFailure } from '../story.ts';
+import { CLUSTER_ID } from './daemon.ts';
 import { FEW, type Form, list, N, NODES } from './form.ts';
 import type { FailoverStage } from './stage.ts';
 import type { World } from './world.ts';
@@ -16,7 +17,7 @@ export const SCENE: readonly Form[] = [
     (stage, [nodes, , left]) => {
       const firstEpoch = left === undefined ? 1 : MAX_EPOCH - Number(left) + 1;
       found(stage.world, list(nodes));
-      stage.happen({ kind: 'create-cluster', clusterId: 'lab', firstEpoch });
+      stage.happen({ kind: 'create-cluster', clusterId: CLUSTER_ID, firstEpoch });
       for (const founder of stage.world.bootstrapMembers) {
         stage.happen({ kind: 'admit-member', member: founder, invitation: null });
       }
@@ -46,7 +47,7 @@ export const SCENE: readonly Form[] = [
     (stage, [nodes]) => {
       const survivors = list(nodes);
       stage.happen({ kind: 'recover', survivors, epochJump: 1_000, by: 'op' });
-      stage.world.electing.configuration = { voters: survivors, outgoing: [], learners: [] };
+      stage.world.raft.configuration = { voters: survivors, outgoing: [], learners: [] };
       return undefined;
     },
   ],
@@ -123,29 +124,32 @@ export const SCENE: readonly Form[] = [
     `raft's voters are ${NODES}(?:, learners ${NODES})?`,
     ({ world }, [voters, learners]) => {
       const away = learners === undefined ? [] : list(learners);
-      world.electing.configuration = { voters: list(voters), outgoing: [], learners: away };
+      world.raft.configuration = { voters: list(voters), outgoing: [], learners: away };
       return undefined;
     },
   ],
   [
     "raft's change is (under way|over)",
-    ({ world: { electing } }, [what]) => {
-      electing.settled = what === 'over';
+    ({ world: { raft } }, [what]) => {
+      raft.settled = what === 'over';
       return undefined;
     },
   ],
   [
     `${N} lacks (\\d+) entries`,
-    ({ world: { electing } }, [node = '', count]) => {
-      electing.lacks.set(node, Number(count));
+    ({ world: { raft } }, [node = '', count]) => {
+      raft.lacks.set(node, Number(count));
       return undefined;
     },
   ],
   [
     '(\\d+) transfers have failed',
-    ({ world: { electing } }, [count]) => {
-      electing.failedTransfers = Number(count);
-      electing.transferring = false;
+    ({ world }, [count]) => {
+      for (let index = 0; index < Number(count); index += 1) {
+        if (world.plan().members.step.kind !== 'transfer')
+          throw new ScenarioFailure(`the leader gives up after ${index} transfers`);
+        world.raft.transfer = null;
+      }
       return undefined;
     },
   ],
@@ -166,7 +170,7 @@ function found(world: World, nodes: readonly NodeId[]): undefined {
     world.bootstrapMembers.push(member(Number(node.slice(1))));
     world.network.add(node);
   }
-  world.electing.configuration = { voters: nodes, outgoing: [], learners: [] };
+  world.raft.configuration = { voters: nodes, outgoing: [], learners: [] };
 }
 
 function defined(group: GroupId, preferred: string | undefined) {

@@ -41,7 +41,7 @@ const MACHINES: readonly Form[] = [
   [
     'every member runs an older release',
     ({ world }) => {
-      world.state = { ...world.state, level: 0 };
+      world.replica.state = { ...world.state, level: 0 };
       for (const node of Object.keys(world.state.members)) world.network.machine(node).level = 0;
       return undefined;
     },
@@ -162,7 +162,8 @@ const LEADING: readonly Form[] = [
     `${N} leads since (\\d+)(ms|s)`,
     ({ world }, [node = '', count, unit]) => {
       if (world.network.started) throw new ScenarioFailure('the world has started');
-      world.leadsSince(node, Number(count) * (unit === 's' ? 1_000 : 1));
+      world.raft.leader = world.network.machine(node).node;
+      world.leadsForMs = Number(count) * (unit === 's' ? 1_000 : 1);
       return undefined;
     },
   ],
@@ -171,14 +172,14 @@ const LEADING: readonly Form[] = [
     (stage, words) => {
       const [node = '', election, horizon, young] = words;
       stage.world.elected(node, Number(election), Number(horizon));
-      stage.world.appliedOwnTerm = young === undefined;
+      if (young === undefined) stage.world.commitFirstEntry();
       return undefined;
     },
   ],
   [
     'its first entry is committed',
     ({ world }) => {
-      world.appliedOwnTerm = true;
+      world.commitFirstEntry();
       return undefined;
     },
   ],
@@ -232,7 +233,7 @@ const PLANNING: readonly Form[] = [
   [
     'the proposals are lost',
     ({ world }) => {
-      world.settle(false);
+      world.loseProposals();
       return undefined;
     },
   ],

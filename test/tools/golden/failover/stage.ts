@@ -8,7 +8,7 @@
 import type { Command } from '../../../../src/cluster/command.ts';
 import { groupOf } from '../../../../src/cluster/queries.ts';
 import type { GroupId, Millis, NodeId } from '../../../../src/lib/ids.ts';
-import { canMove, type PlannerOutput } from '../../../../src/planner/planner.ts';
+import { canMove } from '../../../../src/planner/planner.ts';
 import { canSetRole } from '../../../../src/planner/voters/change-role.ts';
 import { ScenarioFailure, type Stage } from '../story.ts';
 import { conditionOf } from './conditions.ts';
@@ -23,7 +23,7 @@ import {
   votersInWords,
   waitInWords,
 } from './words.ts';
-import { World } from './world.ts';
+import { type Plan, World } from './world.ts';
 
 /** Whoever waits longer in a scenario waits for something that does not come. */
 const UNTIL_MS = 120_000;
@@ -108,48 +108,36 @@ export class FailoverStage implements Stage {
   }
 
   plan(): readonly string[] {
-    const input = this.running.input();
-    const sentences = planInWords(input, this.#world.plan());
-    const members = this.#world.appliedOwnTerm ? votersInWords(this.#world.electing.plan()) : [];
-    return [...sentences, ...members];
+    const plan = this.running.plan();
+    return [...planInWords(this.#world, plan), ...votersInWords(plan.members)];
   }
 
   /** Proposes what is planned, and whatever Raft's configuration needs. */
   propose(): readonly string[] {
-    this.#proposeAll();
-    const keys = [...this.#world.inFlight.keys()];
+    this.running.propose();
+    const keys = [...this.#world.onTheWay.keys()];
     return [keys.length === 0 ? '(nothing is proposed)' : `(on the way: ${keys.join(', ')})`];
   }
 
   /** The same, and it is committed at once; answers what is committed now. */
   doIt(): readonly string[] {
-    const members = this.#proposeAll();
-    const { committed, refusals } = this.#world.settle(true);
+    const { step } = this.running.propose().members;
+    const { committed, refusals } = this.#world.arrive();
     if (refusals.length > 0) throw new ScenarioFailure(`refused, ${refusals.join('; ')}`);
     const { state } = this.#world;
     const lines = committed.map(({ key, command }) => {
       const group = 'group' in command ? groupOf(state, command.group) : null;
       return group === null ? `(committed: ${key})` : groupInWords(group);
     });
-    const all = [...lines, ...members.filter((line) => !line.endsWith('struck off'))];
+    const all = [...lines, ...votersInWords({ step, proposals: [], waiting: [] })];
     return all.length === 0 ? ['(nothing is proposed)'] : all;
   }
 
   /** What is on the way arrives. */
   arrive(): readonly string[] {
-    const { refusals } = this.running.settle(true);
+    const { refusals } = this.running.arrive();
     this.#refusal = refusals[0] ?? null;
     return refusals.map((refusal) => `refused, ${refusal}`);
-  }
-
-  #proposeAll(): readonly string[] {
-    const { electing, appliedOwnTerm } = this.running;
-    this.#world.propose(this.#world.plan().proposals);
-    if (!appliedOwnTerm) return [];
-    const output = electing.plan();
-    this.#world.propose(output.proposals);
-    electing.perform(output.step);
-    return votersInWords({ ...output, waiting: [] });
   }
 
   wait(msToWait: Millis): undefined {
@@ -193,7 +181,7 @@ export class FailoverStage implements Stage {
   }
 
   why(group: GroupId): readonly string[] {
-    return [candidatesInWords(this.running.input(), group)];
+    return [candidatesInWords(this.running.moveQuestion(), group)];
   }
 
   #refused({
@@ -213,11 +201,7 @@ export class FailoverStage implements Stage {
 }
 
 /** What is waited for now and was not before, by code. */
-function newWaits(
-  { waiting }: PlannerOutput,
-  now: Millis,
-  lines: readonly string[],
-): readonly string[] {
+function newWaits({ waiting }: Plan, now: Millis, lines: readonly string[]): readonly string[] {
   return waiting
     .filter(({ group, code }) => {
       const last = lines.findLast((line) => line.startsWith(`${group} waits`));

@@ -5,30 +5,31 @@ import type { GroupState } from '../../../../src/cluster/state.ts';
 import { runsUpTo } from '../../../../src/cluster/up-to.ts';
 import type { NodeView } from '../../../../src/detector/view.ts';
 import type { GroupId, Millis } from '../../../../src/lib/ids.ts';
+import type { MoveQuestion } from '../../../../src/planner/move.ts';
 import { ranking } from '../../../../src/planner/placement.ts';
-import type { PlannerOutput, Waiting } from '../../../../src/planner/planner.ts';
-import { maxPreflightAgeMs, type PlannerInput } from '../../../../src/planner/planner-input.ts';
+import type { Waiting } from '../../../../src/planner/planner.ts';
 import type { VotersOutput } from '../../../../src/planner/voters/plan-membership.ts';
+import type { Plan, World } from './world.ts';
 
 type Assign = Extract<Command, { readonly kind: 'assign' }>;
 
 /** For each group what is proposed or waited for, and for each node why it may or may not have it. */
-export function planInWords(input: PlannerInput, output: PlannerOutput): readonly string[] {
+export function planInWords(world: World, output: Plan): readonly string[] {
   const assigned = output.proposals.filter(({ command }) => command.kind === 'assign');
-  const groups = Object.keys(input.state.groups).flatMap((name) => {
+  const groups = Object.keys(world.state.groups).flatMap((name) => {
     const about = output.proposals.filter(({ command }) => groupOf(command) === name);
     const commands = about.flatMap((proposal) =>
-      commandInWords(proposal.command, input.state.lastEpoch + 1 + assigned.indexOf(proposal)),
+      commandInWords(proposal.command, world.state.lastEpoch + 1 + assigned.indexOf(proposal)),
     );
     const waits = output.waiting.filter(({ group }) => group === name);
-    const lines = [...commands, ...waits.map((wait) => waitInWords(wait, input.now))];
-    if (lines.length === 0) return [quietInWords(input, name)];
-    const candidates = candidatesInWords(input, name);
+    const lines = [...commands, ...waits.map((wait) => waitInWords(wait, world.now))];
+    if (lines.length === 0) return [quietInWords(world, name)];
+    const candidates = candidatesInWords(world.moveQuestion(), name);
     return [...lines, ...(candidates === '' ? [] : [`  ${candidates}`])];
   });
   const others = output.proposals.filter(({ command }) => {
     const group = groupOf(command);
-    return group === null || !Object.hasOwn(input.state.groups, group);
+    return group === null || !Object.hasOwn(world.state.groups, group);
   });
   return [
     ...others.flatMap(({ command }) => commandInWords(command, 0)),
@@ -51,13 +52,10 @@ export function votersInWords({ step, proposals, waiting }: VotersOutput): reado
   ];
 }
 
-export function candidatesInWords(input: PlannerInput, name: GroupId): string {
-  const { state, view } = input;
-  const group = state.groups[name];
+export function candidatesInWords(question: MoveQuestion, name: GroupId): string {
+  const group = question.state.groups[name];
   if (group === undefined) return '';
-  const age = maxPreflightAgeMs(input);
-  const order = { first: null, last: null };
-  return ranking({ state, view, group, maxPreflightAgeMs: age, ...order })
+  return ranking({ ...question, group, first: null, last: null })
     .toSorted((a, b) => (a.node < b.node ? -1 : 1))
     .map(({ node, eligible, code, why }) => {
       if (eligible || code === why) return `${node}: ${why}`;
@@ -165,8 +163,8 @@ function assignInWords(command: Assign, epoch: number): readonly string[] {
   ];
 }
 
-function quietInWords({ state, inFlight }: PlannerInput, name: GroupId): string {
-  const way = ['assign', 'release'].find((what) => inFlight.has(`${what}:${name}`));
+function quietInWords({ state, onTheWay }: World, name: GroupId): string {
+  const way = ['assign', 'release'].find((what) => onTheWay.has(`${what}:${name}`));
   if (way !== undefined) return `${name}: its ${way} is on the way`;
   const group = state.groups[name];
   return group === undefined ? '' : `${groupInWords(group)}: nothing to do`;
