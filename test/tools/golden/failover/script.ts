@@ -4,7 +4,7 @@
  */
 
 import type { Mode } from '../../../../src/cluster/command.ts';
-import { FEATURE_LEVEL } from '../../../../src/cluster/level.ts';
+import { FEATURE_LEVEL, MINIMUM_LEVEL } from '../../../../src/cluster/level.ts';
 import type { LocalGroup } from '../../../../src/detector/heartbeat.ts';
 import { ScenarioFailure } from '../story.ts';
 import { type Form, list, N, NODES } from './form.ts';
@@ -39,12 +39,24 @@ const MACHINES: readonly Form[] = [
     },
   ],
   [
-    'every member runs an older release',
+    'every member runs the previous release',
     ({ world }) => {
-      world.replica.state = { ...world.state, level: 0 };
-      for (const node of Object.keys(world.state.members)) world.network.machine(node).level = 0;
+      world.replica.state = { ...world.state, level: MINIMUM_LEVEL };
+      for (const node of Object.keys(world.state.members))
+        world.network.machine(node).level = MINIMUM_LEVEL;
       return undefined;
     },
+  ],
+  [
+    'the cluster is still at level (\\d+)',
+    ({ world }, [level]) => {
+      world.replica.state = { ...world.state, level: Number(level) };
+      return undefined;
+    },
+  ],
+  [
+    'a daemon raises the level to the minimum',
+    (stage) => stage.ask({ kind: 'set-level', level: MINIMUM_LEVEL }),
   ],
   [
     `${NODES} (?:is|are) upgraded`,
@@ -221,6 +233,14 @@ const OPERATING: readonly Form[] = [
   [
     `demote ${N}( by force)?`,
     (stage, [node = '', force]) => stage.setRole(node, 'learner', force !== undefined),
+  ],
+  [
+    `restart ${N} with new images`,
+    (stage, [group = '']) => {
+      const { epoch: expectedEpoch, owner: to } = stage.world.group(group);
+      const what = { kind: 'release', group, expectedEpoch, to, reason: 'restart' } as const;
+      return stage.ask({ ...what, renewsImages: true, by: 'op' });
+    },
   ],
   [`delete ${N}`, (stage, [group = '']) => stage.ask({ kind: 'delete-group', group, by: 'op' })],
 ];
