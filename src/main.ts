@@ -30,7 +30,7 @@ import { endNonlocalBindAfterCrash } from './linux/network/nonlocal-bind.ts';
 import { Notifier } from './operator/notify/notifier.ts';
 import type { Receiver } from './operator/notify/outbox.ts';
 import { receiverOf } from './operator/notify/receivers.ts';
-import type { OperatorView } from './operator/orders/operator-view.ts';
+import type { OperatorView } from './operator/operator-view.ts';
 import type { AccessRules } from './operator/server/access.ts';
 
 /**

@@ -63,8 +63,8 @@ import { signerOf } from './mesh/signer.ts';
 import { encodeToken, type JoinToken } from './mesh/wire/join-token.ts';
 import { KERNEL_MIRRORS } from './mirror/kernel/kernel-mirror.ts';
 import { createMetrics } from './operator/metrics/metrics.ts';
+import { createOperatorView, type OperatorView } from './operator/operator-view.ts';
 import { AdmissionServer } from './operator/orders/admission-server.ts';
-import { OperatorView } from './operator/orders/operator-view.ts';
 import { OwnReboot } from './operator/orders/own-reboot.ts';
 import { observe } from './operator/status/observe.ts';
 import { serviceSummary } from './operator/status/status.ts';
@@ -246,7 +246,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     crash: (error) => void endTrace(trace).then(() => options.crash(error)),
   });
   const issueToken = (token: JoinToken) => encodeToken(token, identity);
-  const view = new OperatorView(runtime, { metrics, version, issueToken });
+  const view = createOperatorView(runtime, { metrics, version, issueToken });
   const operator = options.serve(view);
   const reboot = new OwnReboot(runtime, machine);
   const systemd = new SystemdWatchdog({

@@ -338,7 +338,9 @@ const FOR_PEOPLE: readonly string[] = [
   'cluster/state.ts',
   'daemon/raft/replica.ts',
   'daemon/effects.ts',
-  'operator/orders/operator-view.ts',
+  'operator/status/questions.ts',
+  'operator/status/derived-questions.ts',
+  'operator/status/newest-entries.ts',
   ...['observe', 'status', 'volume-status', 'why-not-served'].map(
     (name) => `operator/status/${name}.ts`,
   ),

@@ -10,7 +10,7 @@ import type { NodeConfig } from '../../src/config/types.ts';
 import { monotonicClock } from '../../src/linux/clock.ts';
 import { createLogger } from '../../src/linux/logger/logger.ts';
 import { shareNameLookups } from '../../src/linux/network/name-lookup.ts';
-import type { OperatorView } from '../../src/operator/orders/operator-view.ts';
+import type { OperatorView } from '../../src/operator/operator-view.ts';
 import { startDaemon } from '../../src/start-daemon.ts';
 import type { Measured } from './figures.ts';
 import { closedLoop, type Load } from './load.ts';
@@ -40,7 +40,7 @@ function view(): OperatorView {
 }
 
 async function put(value: string): Promise<void> {
-  await view().setMode({ kind: 'cluster' }, 'online', value);
+  await view().setMode({ subject: { kind: 'cluster' }, mode: 'online' }, value);
 }
 
 async function leader(): Promise<string | null> {

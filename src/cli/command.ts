@@ -3,8 +3,7 @@
 import { HoldfastError } from '../lib/error.ts';
 import { monotonicClock } from '../linux/clock.ts';
 import { Client, DEFAULT_SOCKET } from '../operator/api/client.ts';
-import type { Answer, ClusterStatus, GroupStatus } from '../operator/api/operator.ts';
-import type { ClusterSnapshot } from '../operator/what-if/what-if.ts';
+import type { Answer, GroupStatus } from '../operator/api/operator.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import {
   harmless,
@@ -93,12 +92,12 @@ export const usage = (detail: string) => new HoldfastError('USAGE', { detail });
 
 type Asker = Pick<CommandContext, 'client'>;
 
-export const statusOf = ({ client }: Asker) => client.get<ClusterStatus>('/v1/status');
-export const snapshotOf = ({ client }: Asker) => client.get<ClusterSnapshot>('/v1/plan/snapshot');
+export const statusOf = ({ client }: Asker) => client.call('status', {});
+export const snapshotOf = ({ client }: Asker) => client.call('snapshot', {});
 export const stateOf = async (asker: Asker) => (await snapshotOf(asker)).data.state;
 
 export async function groupStatusOf({ client }: Asker, group: string): Promise<GroupStatus> {
-  const { data } = await client.get<readonly GroupStatus[]>('/v1/groups');
+  const { data } = await client.call('groups', {});
   const found = data.find((candidate) => candidate.group === group);
   if (found === undefined) throw new HoldfastError('UNKNOWN_GROUP', { group });
   return found;

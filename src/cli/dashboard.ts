@@ -33,7 +33,7 @@ export async function local(context: CommandContext, options: Place & { port: nu
   const { port, config } = options;
   const { socketPath } = context.client;
   // Fail now if no daemon answers, instead of serving an empty page.
-  const { clusterId, answeredBy } = await context.client.get('/v1/status');
+  const { clusterId, answeredBy } = await context.client.call('status', {});
   // Only the output of programs needs the file, and not every operator may read it.
   const node = await loadConfig(config, { node: answeredBy }).catch(() => null);
   const directory =
@@ -57,8 +57,8 @@ export async function local(context: CommandContext, options: Place & { port: nu
 }
 
 /** Tries an order that changes nothing. The daemon refuses every order of a read-only user. */
-export async function roleOf(client: Pick<Client, 'post'>): Promise<Role> {
-  const refusal = await client.post('/v1/apply', { dryRun: true }).then(
+export async function roleOf(client: Pick<Client, 'call'>): Promise<Role> {
+  const refusal = await client.call('apply', { dryRun: true }).then(
     () => null,
     (error) => error.code,
   );

@@ -10,24 +10,18 @@ import { stringify } from 'yaml';
 import { z } from 'zod';
 import { editText } from '../cluster/edit.ts';
 import { groupOf } from '../cluster/queries.ts';
-import { HISTORY_LIMIT, type HistoryEntry } from '../cluster/state.ts';
+import { HISTORY_LIMIT } from '../cluster/state.ts';
 import { faultsToError } from '../config/fault.ts';
 import { checkGroupsFile } from '../config/groups-file.ts';
 import { changedValues, writtenGroup } from '../config/written.ts';
 import { HoldfastError } from '../lib/error.ts';
 import { tailOf } from '../linux/process/program-log.ts';
 import { narrowed } from '../operator/api/alerts.ts';
-import type {
-  ApplyAnswer,
-  ClusterEvent,
-  ClusterStatus,
-  Timeline,
-} from '../operator/api/operator.ts';
-import { modeBody, moveBody, resourceBody } from '../operator/api/requests.ts';
+import type { ClusterEvent } from '../operator/api/operator.ts';
+import { REQUESTS } from '../operator/api/requests.ts';
 import { whyGroup, whyNode } from '../operator/explain/why.ts';
 import { whyVolume } from '../operator/explain/why-volume.ts';
 import { badRequest, checked } from '../operator/server/http.ts';
-import type { ClusterSnapshot } from '../operator/what-if/what-if.ts';
 import { homeOf } from '../resources/programs/process-home.ts';
 import { ALL, may, type Role, type User } from './page/roles.ts';
 import type { Author, SharedDaemon } from './shared-daemon.ts';
@@ -50,18 +44,18 @@ const ROUTES: Readonly<Record<string, Route>> = {
   'GET /v1/status': [null, status],
   'GET /v1/history': [null, history],
   'GET /v1/timeline': [null, timelines],
-  'GET /v1/latency': [null, ({ daemon }) => daemon.get('/v1/latency')],
+  'GET /v1/latency': [null, ({ daemon }) => daemon.get('latency', {})],
   'GET /v1/members/NAME/why': [null, (asked) => why(asked, whyNode)],
   'GET /v1/groups/NAME/why': ['look', (asked) => why(asked, whyGroup)],
   'GET /v1/volumes/NAME/why': ['look', (asked) => why(asked, whyVolume)],
   // A program may print a password, so `look` is not enough.
   'GET /v1/groups/NAME/output': ['move', output],
   'POST /v1/groups/NAME/move': ['move', move],
-  'POST /v1/groups/NAME/cleanup': ['move', forward('cleanup')],
-  'POST /v1/groups/NAME/start': ['move', forward('start')],
-  'POST /v1/groups/NAME/stop': ['move', forward('stop')],
-  'POST /v1/groups/NAME/restart': ['move', forward('restart')],
-  'POST /v1/groups/NAME/delete': ['define', forward('delete')],
+  'POST /v1/groups/NAME/cleanup': ['move', forward('cleanupGroup')],
+  'POST /v1/groups/NAME/start': ['move', forward('startGroup')],
+  'POST /v1/groups/NAME/stop': ['move', forward('stopGroup')],
+  'POST /v1/groups/NAME/restart': ['move', forward('restartGroup')],
+  'POST /v1/groups/NAME/delete': ['define', forward('deleteGroup')],
   'POST /v1/groups/NAME/orders': ['move', orderResource],
   'POST /v1/mode': [null, setMode],
   'GET /v1/groups/NAME/definition': ['define', definition],
@@ -100,7 +94,7 @@ function demand(user: User, role: Role, group: string): void {
 }
 
 async function status({ daemon, user }: Asked) {
-  const whole = await daemon.get<ClusterStatus>('/v1/status');
+  const whole = await daemon.get('status', {});
   if (may(user, 'look', ALL)) return whole;
   const groups = whole.data.groups
     .filter((group) => isVisible(user, group))
@@ -119,12 +113,12 @@ async function status({ daemon, user }: Asked) {
 }
 
 async function history({ daemon, user }: Asked) {
-  const whole = await daemon.get<HistoryEntry[]>(`/v1/history?limit=${HISTORY_LIMIT}`);
+  const whole = await daemon.get('history', { limit: HISTORY_LIMIT });
   return { ...whole, data: whole.data.filter((entry) => isVisible(user, entry)) };
 }
 
 async function timelines({ daemon, user }: Asked) {
-  const whole = await daemon.get<Timeline[]>('/v1/timeline');
+  const whole = await daemon.get('timelines', {});
   return { ...whole, data: whole.data.filter((entry) => isVisible(user, entry)) };
 }
 
@@ -153,28 +147,29 @@ async function output(asked: Asked) {
 }
 
 function move({ daemon, name, body, author }: Asked) {
-  return daemon.post(`/v1/groups/${name}/move`, checked(moveBody, body, 'body'), author);
+  return daemon.post('move', { ...checked(REQUESTS.Move, body, 'body'), group: name }, author);
 }
 
 /** For a command that has no arguments but the group. */
-function forward(verb: string) {
-  return ({ daemon, name, author }: Asked) => daemon.post(`/v1/groups/${name}/${verb}`, {}, author);
+function forward(operation: `${'cleanup' | 'start' | 'stop' | 'restart' | 'delete'}Group`) {
+  return ({ daemon, name, author }: Asked) => daemon.post(operation, { group: name }, author);
 }
 
 function orderResource({ daemon, name, body, author }: Asked) {
-  return daemon.post(`/v1/groups/${name}/orders`, checked(resourceBody, body, 'body'), author);
+  const order = checked(REQUESTS.ResourceOrder, body, 'body');
+  return daemon.post('orderResource', { ...order, group: name }, author);
 }
 
 function setMode({ daemon, user, body, author }: Asked) {
-  const order = checked(modeBody, body, 'body');
+  const order = checked(REQUESTS.Mode, body, 'body');
   // Maintenance switches monitoring and failover off.
   const role = order.mode === 'maintenance' ? 'define' : 'move';
   demand(user, role, 'group' in order.subject ? order.subject.group : ALL);
-  return daemon.post('/v1/mode', order, author);
+  return daemon.post('setMode', order, author);
 }
 
 async function definition({ daemon, name }: Asked) {
-  const group = groupOf((await daemon.get<ClusterSnapshot>('/v1/plan/snapshot')).data.state, name);
+  const group = groupOf((await daemon.get('snapshot', {})).data.state, name);
   if (group === null) throw new HoldfastError('UNKNOWN_GROUP', { group: name });
   const groups = [writtenGroup((group.pending ?? group).definition)];
   return { data: stringify({ groups }, { lineWidth: 0, aliasDuplicateObjects: false }) };
@@ -196,8 +191,7 @@ async function define(asked: Asked) {
   ) {
     throw badRequest('body.text', `the group ${name} and nothing else`);
   }
-  const { changes } = (await daemon.post<ApplyAnswer>('/v1/apply', { groups, ...safety }, author))
-    .data;
+  const { changes } = (await daemon.post('apply', { groups, ...safety }, author)).data;
   const lines = changes.flatMap(({ words, definitions, edit, ...risk }) => {
     const values = definitions ? changedValues(definitions.before, definitions.after) : [];
     return [...(values.length > 0 ? values : words), ...(edit ? [editText(edit, risk)] : [])];

@@ -5,13 +5,21 @@
 
 import { HoldfastError } from '../lib/error.ts';
 import type { Client } from '../operator/api/client.ts';
-import type { Answer, ClusterEvent, WatchedEvent } from '../operator/api/operator.ts';
+import type {
+  Answer,
+  AnswerOf,
+  ClusterEvent,
+  InputOf,
+  OperationName,
+  QuestionName,
+  WatchedEvent,
+} from '../operator/api/operator.ts';
 
 /** `name` and `reason` go into the history. */
 export type Author = Readonly<{ name: string; reason: string }>;
 
 /** Makes a client of the operator socket. */
-export type Connect = (author?: Author) => Pick<Client, 'get' | 'post' | 'watch'>;
+export type Connect = (author?: Author) => Pick<Client, 'call' | 'watch'>;
 
 type Watcher = Readonly<{ name: string; seen(event: ClusterEvent): void; ended(): void }>;
 
@@ -30,21 +38,26 @@ export class SharedDaemon {
     this.#connect = connect;
   }
 
-  /** `path` must be a constant, or a browser could avoid the sharing. */
-  get<T>(path: string): Promise<Answer<T>> {
-    const forget = () => setTimeout(() => this.#answers.delete(path), SHARED_MS).unref();
-    const answer = this.#answers.get(path) ?? this.#connect().get(path).finally(forget);
-    this.#answers.set(path, answer);
-    return answer as Promise<Answer<T>>;
+  /** `input` must be a constant, or a browser could avoid the sharing. */
+  get<Name extends QuestionName>(name: Name, input: InputOf<Name>): Promise<AnswerOf<Name>> {
+    const key = JSON.stringify([name, input]);
+    const forget = () => setTimeout(() => this.#answers.delete(key), SHARED_MS).unref();
+    const answer = this.#answers.get(key) ?? this.#connect().call(name, input).finally(forget);
+    this.#answers.set(key, answer);
+    return answer as Promise<AnswerOf<Name>>;
   }
 
-  async post<T>(path: string, body: object, author: Author): Promise<Answer<T>> {
+  async post<Name extends OperationName>(
+    operation: Name,
+    input: InputOf<Name>,
+    author: Author,
+  ): Promise<AnswerOf<Name>> {
     const atMs = performance.now();
     const recent = this.#orders.filter((order) => atMs - order.atMs < 60_000);
     const own = recent.filter(({ name }) => name === author.name);
     if (own.length >= PER_ACCOUNT.ordersInMinute) throw new HoldfastError('TOO_MANY_REQUESTS');
     this.#orders = [...recent, { name: author.name, atMs }];
-    return await this.#connect(author).post(path, body);
+    return await this.#connect(author).call(operation, input);
   }
 
   /** Returns the function that removes the watcher. Calls `ended` when the daemon goes away. */

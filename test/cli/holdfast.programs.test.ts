@@ -20,7 +20,11 @@ describe('a question', () => {
     [['groups', '--current'], 'ledger', ['status', { current: true }]],
     [['timeline', 'ledger'], 'fence', ['timelines', { group: 'ledger' }]],
     [['history', '--limit', '2'], 'served by node2', ['history', { limit: 2 }]],
-    [['history', '--node', 'node1'], 'failover: node1 -> node2', ['history', { limit: 512 }]],
+    [
+      ['history', '--node', 'node1'],
+      'failover: node1 -> node2',
+      ['history', { limit: 50, node: 'node1' }],
+    ],
   ])('%j is answered in words', async (args, words, asked) => {
     const { code, stdout, stderr } = await ask(...args);
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
@@ -114,23 +118,29 @@ describe('a command', () => {
     ],
     [
       ['standby', 'node2', '--no-wait'],
-      ['setMode', { kind: 'node', node: 'node2' }, 'standby'],
+      ['setMode', { subject: { kind: 'node', node: 'node2' }, mode: 'standby' }],
     ],
     [
       ['online', 'node1'],
-      ['setMode', { kind: 'node', node: 'node1' }, 'online'],
+      ['setMode', { subject: { kind: 'node', node: 'node1' }, mode: 'online' }],
     ],
     [
       ['maintenance', '--group', 'ledger', '--resource', 'app'],
-      ['setMode', { kind: 'resource', group: 'ledger', resource: 'app' }, 'maintenance'],
+      [
+        'setMode',
+        { subject: { kind: 'resource', group: 'ledger', resource: 'app' }, mode: 'maintenance' },
+      ],
     ],
     [
       ['maintenance', '--group', 'ledger', '--up-to', 'data', '--no-wait'],
-      ['setMode', { kind: 'group', group: 'ledger', upTo: 'data' }, 'maintenance'],
+      [
+        'setMode',
+        { subject: { kind: 'group', group: 'ledger', upTo: 'data' }, mode: 'maintenance' },
+      ],
     ],
     [
       ['online', '--cluster'],
-      ['setMode', { kind: 'cluster' }, 'online'],
+      ['setMode', { subject: { kind: 'cluster' }, mode: 'online' }],
     ],
     [
       ['member', 'remove', 'node1'],
@@ -146,15 +156,15 @@ describe('a command', () => {
     ],
     [
       ['standby', 'node1', '--no-wait'],
-      ['setMode', { kind: 'node', node: 'node1' }, 'standby'],
+      ['setMode', { subject: { kind: 'node', node: 'node1' }, mode: 'standby' }],
     ],
     [
       ['online', '--group', 'ledger'],
-      ['setMode', { kind: 'group', group: 'ledger' }, 'online'],
+      ['setMode', { subject: { kind: 'group', group: 'ledger' }, mode: 'online' }],
     ],
     [
       ['maintenance', '--cluster'],
-      ['setMode', { kind: 'cluster' }, 'maintenance'],
+      ['setMode', { subject: { kind: 'cluster' }, mode: 'maintenance' }],
     ],
   ])('%j reaches the daemon', async (args, asked) => {
     const { code, stderr } = await ask(...args);

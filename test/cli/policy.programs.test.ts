@@ -290,13 +290,13 @@ it('unmove says where the group stays, and which preference is gone', async () =
   expect((await ask('group', 'unmove', 'web')).stdout).toBe(
     'web stays on n1. The preference for n1 is removed.\n',
   );
-  expect(here.daemon.asked.at(-1)?.slice(0, 2)).toEqual(['unmove', 'web']);
+  expect(here.daemon.asked.at(-1)?.slice(0, 2)).toEqual(['unmove', { group: 'web' }]);
 });
 
 it.each([
-  ['cleanup ledger', 'cleanup', { kind: 'group', group: 'ledger' }],
-  ['cleanup ledger --accept-late-writes', 'cleanup', { kind: 'late-writes', group: 'ledger' }],
-  ['cleanup --node node1', 'cleanup', { kind: 'node', node: 'node1' }],
+  ['cleanup ledger', 'cleanupGroup', { group: 'ledger' }],
+  ['cleanup ledger --accept-late-writes', 'acceptLateWrites', { group: 'ledger' }],
+  ['cleanup --node node1', 'cleanupNode', { node: 'node1' }],
   ['data accept ledger', 'acceptData', { group: 'ledger', resource: null, empty: false }],
   [
     'data accept ledger --collation node2',
@@ -304,11 +304,11 @@ it.each([
     { group: 'ledger', resource: null, empty: false, collation: 'node2' },
   ],
   ['data accept ledger db --empty', 'acceptData', { group: 'ledger', resource: 'db', empty: true }],
-  ['member inherit node1', 'inherit', 'node1'],
-  ['member confirm-off node1 node2', 'confirmOff', ['node1', 'node2']],
-  ['start ledger --no-wait', 'startGroup', 'ledger'],
-  ['stop ledger --no-wait', 'stopGroup', 'ledger'],
-  ['restart ledger --no-wait', 'restartGroup', 'ledger'],
+  ['member inherit node1', 'inherit', { node: 'node1' }],
+  ['member confirm-off node1 node2', 'confirmOff', { nodes: ['node1', 'node2'] }],
+  ['start ledger --no-wait', 'startGroup', { group: 'ledger' }],
+  ['stop ledger --no-wait', 'stopGroup', { group: 'ledger' }],
+  ['restart ledger --no-wait', 'restartGroup', { group: 'ledger' }],
   [
     'restart ledger app --no-wait',
     'orderResource',
@@ -319,7 +319,7 @@ it.each([
     'orderResource',
     { group: 'ledger', resource: 'app', verb: 'reload' },
   ],
-  ['reboot node1 --cancel', 'cancelReboot', 'node1'],
+  ['reboot node1 --cancel', 'cancelReboot', { node: 'node1' }],
 ])('%s gives its own order', async (words, ...order) => {
   expect((await ask(...words.split(' '))).code).toBe(0);
   expect(here.daemon.asked[0]?.slice(0, 2)).toEqual(order);

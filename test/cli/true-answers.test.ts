@@ -50,8 +50,8 @@ function withDependents() {
     rival: group('rival', 'n3', { apart: ['ledger'] }),
   };
   const stopped = QUORATE.groups.map((status) => ({ ...status, mode: 'standby', owner: null }));
-  const { context } = aContext((path) =>
-    path === '/v1/status' ? { ...QUORATE, groups: stopped } : { state: { groups } },
+  const { context } = aContext((name) =>
+    name === 'status' ? { ...QUORATE, groups: stopped } : { state: { groups } },
   );
   const notices: string[] = [];
   return { context: { ...context, notice: (text: string) => void notices.push(text) }, notices };
@@ -81,8 +81,8 @@ it.each([
   ['REQUEST_TIMED_OUT', 1],
 ] as const)('a growth that meets %s after %i answers is to be repeated', async (code, count) => {
   const answers = Array(count).fill({ job: 'a', steps: [], isDone: false });
-  const { context } = aContext((path) => {
-    if (path.endsWith('/snapshot')) return { state: emptyState };
+  const { context } = aContext((name) => {
+    if (name === 'snapshot') return { state: emptyState };
     if (answers.length === 0) throw new HoldfastError(code, { detail: 'the reason' });
     return answers.pop();
   });

@@ -9,7 +9,11 @@ import type { Runtime } from '../../src/daemon/runtime.ts';
 import { ExpectedDisk } from '../../src/fencing/devices/expected-disk.ts';
 import { RealDisk } from '../../src/fencing/devices/real-disk.ts';
 import { listDisks } from '../../src/linux/disk/known-disks.ts';
-import { OperatorView, type OperatorViewOptions } from '../../src/operator/orders/operator-view.ts';
+import {
+  createOperatorView,
+  type OperatorView,
+  type OperatorViewOptions,
+} from '../../src/operator/operator-view.ts';
 import { createDiskAgent } from '../../src/resources/storage/disk/agent.ts';
 import { DEFAULT_TARGET } from '../fencing/emulated/commands.ts';
 import { EmulatedTarget } from '../fencing/emulated/target.ts';
@@ -70,7 +74,7 @@ describe('a node that gets a definition, and does not see the disk itself,', () 
       detection: { view: () => ({ nodes: {} }) },
     };
     const runtime = { driver, questions: { ask }, world: { clock: { now: () => 0 } } };
-    return new OperatorView(runtime as unknown as Runtime, {} as OperatorViewOptions);
+    return createOperatorView(runtime as unknown as Runtime, {} as OperatorViewOptions);
   }
   const apply = (state: ClusterState, ...groups: readonly GroupDefinition[]) =>
     viewOf(state).apply(
@@ -85,12 +89,16 @@ describe('a node that gets a definition, and does not see the disk itself,', () 
   it.each(BOTH_WAYS)('refuses the disk %s of a group as %s', async (first, second) => {
     const state = withGroup(upgraded, first);
     await expect(apply(state, onDisks('mail', second))).rejects.toMatchObject(REFUSED);
-    await expect(viewOf(state).setWitness(`disk:${second}`, 'ada')).rejects.toMatchObject(REFUSED);
+    await expect(
+      viewOf(state).setWitness({ address: `disk:${second}` }, 'ada'),
+    ).rejects.toMatchObject(REFUSED);
   });
 
   it('refuses a witness on a link that has the other name', async () => {
     const view = viewOf(withGroup(upgraded, former));
-    await expect(view.setWitness(`disk:${LINK}`, 'ada')).rejects.toMatchObject(REFUSED);
+    await expect(view.setWitness({ address: `disk:${LINK}` }, 'ada')).rejects.toMatchObject(
+      REFUSED,
+    );
   });
 
   it('refuses both names in one file', async () => {

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { OwnedGroup } from '../../src/daemon/owner/owned-group.ts';
 import { CHECKED_AT_ONCE } from '../../src/daemon/owner/preflight.ts';
 import { GroupStatusSender } from '../../src/detector/group-status.ts';
-import { OperatorView, type OperatorViewOptions } from '../../src/operator/orders/operator-view.ts';
+import { createOperatorView, type OperatorViewOptions } from '../../src/operator/operator-view.ts';
 import { Focus } from '../../src/planner/focus.ts';
 import { MembershipCluster } from './membership-cluster.ts';
 
@@ -18,7 +18,7 @@ test('many groups start once each, and then cost a bounded amount of work', asyn
   cluster.start();
   await cluster.clock.advance(1_000);
   const term = cluster.leader()?.driver.raft.term;
-  const view = new OperatorView(cluster.machine('node1').runtime, {} as OperatorViewOptions);
+  const view = createOperatorView(cluster.machine('node1').runtime, {} as OperatorViewOptions);
   const define = async (names: readonly string[]): Promise<void> => {
     const groups = names.map((group) => ({ group, resources: [], preferred: [] }));
     const rest = { gone: [], capacities: {}, prune: false, dryRun: false, yes: false };

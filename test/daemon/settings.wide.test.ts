@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { DEFAULT_TIMEOUTS, deriveTimeouts, nextStep } from '../../src/cluster/timing.ts';
 import type { WantedSettings } from '../../src/cluster/wanted/settings.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
-import { OperatorView, type OperatorViewOptions } from '../../src/operator/orders/operator-view.ts';
+import { createOperatorView, type OperatorViewOptions } from '../../src/operator/operator-view.ts';
 import { memberOf } from '../tools/simulation/cluster.ts';
 import { CONFIGURED } from './a-node.ts';
 import { MembershipCluster } from './membership-cluster.ts';
@@ -30,7 +30,7 @@ const timing = () => assertDefined(cluster.state.timing, 'timing');
 
 /** Returns `done`, or the code of the refusal. */
 async function apply(settings: WantedSettings, flags = {}): Promise<string> {
-  const view = new OperatorView(cluster.machine('node1').runtime, {} as OperatorViewOptions);
+  const view = createOperatorView(cluster.machine('node1').runtime, {} as OperatorViewOptions);
   const request = { groups: [], gone: [], capacities: {}, prune: false, dryRun: false, yes: false };
   const results: string[] = [];
   view.apply({ ...request, ...settings, ...flags }, 'ada').then(

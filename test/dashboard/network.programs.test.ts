@@ -252,11 +252,15 @@ describe('an account', () => {
   });
 
   it('cannot flood the daemon', async () => {
-    const [get, post] = [vi.fn().mockResolvedValue({}), vi.fn()];
-    const shared = new SharedDaemon(() => ({ get, post, watch: vi.fn() }));
-    const both = () => [shared.get('/'), shared.post('/', {}, { name: 'ada', reason: '' })];
+    const call = vi.fn().mockResolvedValue({});
+    const shared = new SharedDaemon(() => ({ call, watch: vi.fn() }));
+    const both = () => [
+      shared.get('status', {}),
+      shared.post('arm', {}, { name: 'ada', reason: '' }),
+    ];
     await Promise.allSettled(Array.from({ length: 100 }, both).flat());
-    expect([get.mock.calls.length, post.mock.calls.length]).toEqual([1, 60]);
+    const countOf = (wanted: string) => call.mock.calls.filter(([name]) => name === wanted).length;
+    expect([countOf('status'), countOf('arm')]).toEqual([1, 60]);
   });
 
   it('orders under its own name only', async () => {

@@ -58,7 +58,7 @@ it.each([
   ['NOT_PERMITTED', 'look'],
   ['NO_QUORUM', 'define'],
 ] as const)('an operator whose order gets %s has the role %s', async (code, role) => {
-  expect(await roleOf({ post: () => Promise.reject(new HoldfastError(code)) })).toBe(role);
+  expect(await roleOf({ call: () => Promise.reject(new HoldfastError(code)) })).toBe(role);
 });
 
 it.each([

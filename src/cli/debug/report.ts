@@ -10,6 +10,7 @@ import { cp, mkdir, mkdtemp, open, readFile, rm, writeFile } from 'node:fs/promi
 import { hostname, release, tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { parse } from 'yaml';
+import { HISTORY_LIMIT } from '../../cluster/state.ts';
 import { loadConfig } from '../../config/load.ts';
 import type { NodeConfig } from '../../config/types.ts';
 import { traceFiles } from '../../daemon/trace/trace-file.ts';
@@ -17,16 +18,12 @@ import { HoldfastError, messageOf } from '../../lib/error.ts';
 import { releaseVersion } from '../../linux/host/release.ts';
 import { createFile, pin } from '../../linux/host/trusted-path.ts';
 import { run } from '../../linux/process/run.ts';
+import type { Answer } from '../../operator/api/operator.ts';
 import { type CommandContext, printResult } from '../command.ts';
 import { Secrets } from './report-secrets.ts';
 
 const FOLDER = 'holdfast-report';
 const LOG_BYTES = 4 << 20;
-const ANSWERS = {
-  'status.json': '/v1/status',
-  'state.json': '/v1/plan/snapshot',
-  'history.json': '/v1/history?limit=512',
-} as const;
 const JOURNAL = ['journalctl', '--quiet', '--output=short-iso-precise', '--lines=10000'];
 /**
  * What the daemon and its guardian have printed, or systemd has said about them. `--unit` would add all that the
@@ -103,8 +100,13 @@ async function collect({ client }: CommandContext, folder: string, options: Repo
   const secrets = new Secrets();
   const texts = new Map<string, string | undefined>();
   let { node } = options;
-  for (const [name, path] of Object.entries(ANSWERS)) {
-    const answer = await attempt(name, () => client.get(path));
+  const questions: Readonly<Record<string, () => Promise<Answer<unknown>>>> = {
+    'status.json': () => client.call('status', {}),
+    'state.json': () => client.call('snapshot', {}),
+    'history.json': () => client.call('history', { limit: HISTORY_LIMIT }),
+  };
+  for (const [name, ask] of Object.entries(questions)) {
+    const answer = await attempt(name, ask);
     node ??= answer?.answeredBy;
     texts.set(name, answer && secrets.hide(answer));
   }

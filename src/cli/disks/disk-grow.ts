@@ -54,11 +54,10 @@ export async function growDisks(
 }
 
 async function growLayers(context: CommandContext, group: string, { resource, size }: GrowOptions) {
-  const path = `/v1/groups/${encodeURIComponent(group)}/grow`;
   let printed = 0;
   const ask = async (job: string | null) => {
     const answer = await context.client
-      .post<GrowAnswer>(path, { resource, size, job })
+      .call('grow', { group, resource, size, job })
       .catch((error: unknown) => {
         throw asInterruption(error, job);
       });

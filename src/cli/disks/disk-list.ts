@@ -53,7 +53,7 @@ async function gather({
   progress,
 }: CommandContext): Promise<{ nodes: readonly NodeDisks[]; users: readonly User[] | null }> {
   try {
-    const { data: nodes } = await client.get<readonly NodeDisks[]>('/v1/disks');
+    const { data: nodes } = await client.call('disks', {});
     const { data } = await snapshotOf({ client });
     return { nodes, users: usersIn(data.state) };
   } catch (error) {

@@ -32,7 +32,6 @@ import type { ExitCode } from '../exit-codes.ts';
 import { awaitResult, type WaitOptions } from '../groups/await-result.ts';
 import { groupStarts, groupsSettle } from '../groups/goals.ts';
 import { UNOWNED } from './disk-prepare.ts';
-import { mirrorPath } from './mirror-verbs.ts';
 
 type CreateOptions = WaitOptions & {
   readonly format: boolean;
@@ -124,7 +123,7 @@ export async function createOn(
         context.progress(`${name}: ${makes}`),
       );
     });
-    await context.client.post(`/v1/groups/${encodeURIComponent(group)}/start`, {});
+    await context.client.call('startGroup', { group });
   }
   // Without anything to format, a group that was stopped stays so.
   const goal = formats ? groupStarts(group) : groupsSettle((each) => each.group === group);
@@ -188,12 +187,11 @@ async function createAll(
   resources: readonly string[],
   body: { readonly source: NodeId | null; readonly oneLeg?: boolean },
 ): Promise<readonly MirrorAnswer[]> {
-  const path = mirrorPath(group, 'create');
   for (const resource of resources.slice(1))
-    await context.client.post(path, { ...body, resource, dryRun: true });
+    await context.client.call('createMirror', { ...body, group, resource, dryRun: true });
   const created: MirrorAnswer[] = [];
   for (const resource of resources) {
-    const { data } = await context.client.post<MirrorAnswer>(path, { ...body, resource });
+    const { data } = await context.client.call('createMirror', { ...body, group, resource });
     const nodes = body.oneLeg ? data.source : Object.keys(data.legs).join(' and ');
     context.progress(`${resource} is created: ${sizeText(data.dataBytes)}, on ${nodes}`);
     created.push(data);

@@ -4,13 +4,12 @@ import type { GroupState } from '../../cluster/state.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { sizeText } from '../../linux/disk/known-disks.ts';
 import { geometryOf } from '../../mirror/geometry.ts';
-import type { MirrorGrowth, RestartAnswer } from '../../operator/api/operator.ts';
+import type { MirrorGrowth } from '../../operator/api/operator.ts';
 import { atOrBelow } from '../../resources/storage/devices.ts';
 import { type CommandContext, stateOf } from '../command.ts';
 import { confirm } from '../confirm.ts';
 import { awaitResult } from '../groups/await-result.ts';
 import { groupRestarts } from '../groups/goals.ts';
-import { mirrorPath } from './mirror-verbs.ts';
 
 type Options = { readonly resource?: string; readonly yes?: boolean; readonly timeout: number };
 
@@ -31,7 +30,7 @@ export async function growMirrors(
   if (owner === null)
     throw new HoldfastError('GROW_NOT_RUNNING', { detail: `${group} has no owner` });
   const ask = async (body: { resource: string; yes?: true }) =>
-    (await context.client.post<MirrorGrowth>(mirrorPath(group, 'grow'), body)).data;
+    (await context.client.call('growMirror', { group, ...body })).data;
   const plans: MirrorGrowth[] = [];
   for (const { name } of mirrors) plans.push(await ask({ resource: name }));
   const growing = plans.filter(grows);
@@ -49,10 +48,7 @@ export async function growMirrors(
   for (const plan of plans)
     results.push(grows(plan) ? await ask({ resource: plan.resource, yes: true }) : plan);
   if (!results.some(grows)) return results;
-  const { data } = await context.client.post<RestartAnswer>(
-    `/v1/groups/${encodeURIComponent(group)}/restart`,
-    {},
-  );
+  const { data } = await context.client.call('restartGroup', { group });
   await awaitResult(context, { wait: true, timeout }, groupRestarts(group, data.epoch));
   const state = await stateOf(context);
   for (const { resource: name, toBytes } of results) {

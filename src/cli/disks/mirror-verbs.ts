@@ -3,13 +3,7 @@ import { isMirror } from '../../cluster/mirror.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { sizeText } from '../../linux/disk/known-disks.ts';
-import type {
-  DeletedMirror,
-  MirrorAnswer,
-  MirrorComparison,
-  TrustAnswer,
-  VerifyMirrorRequest,
-} from '../../operator/api/operator.ts';
+import type { MirrorAnswer, RequestOf, TrustAnswer } from '../../operator/api/operator.ts';
 import { type CommandContext, printResult } from '../command.ts';
 import { confirm } from '../confirm.ts';
 import type { ExitCode } from '../exit-codes.ts';
@@ -19,10 +13,6 @@ type Named = { readonly resource?: string };
 
 const LOOK_EVERY_MS = 500;
 const PROGRESS_STEP_PERCENT = 5;
-
-export function mirrorPath(group: string, verb: string): string {
-  return `/v1/groups/${encodeURIComponent(group)}/mirror/${verb}`;
-}
 
 /** For `cluster recover` and `cluster restore`, which make all legs stale. */
 export function renderTrustSteps({ groups }: Pick<ClusterState, 'groups'>): Lines {
@@ -44,8 +34,8 @@ export async function replace(
   node: string,
   { resource, device }: Named & { readonly device?: string },
 ): Promise<ExitCode> {
-  const body = { resource, node, device };
-  const answer = await context.client.post<MirrorAnswer>(mirrorPath(group, 'replace'), body);
+  const input = { group, resource, node, device };
+  const answer = await context.client.call('replaceLeg', input);
   const { legs, source, dataBytes } = answer.data;
   return printResult(context, answer, [
     `${legs[node]} is the new leg of ${node}; an earlier disk is no longer used`,
@@ -61,12 +51,11 @@ export async function trust(
   node: string,
   { resource, incomplete, yes }: Named & { readonly incomplete?: boolean; readonly yes?: boolean },
 ): Promise<ExitCode> {
-  const path = mirrorPath(group, 'trust');
-  const body = { resource, node, incomplete };
-  const consequences = consequencesOf((await context.client.post<TrustAnswer>(path, body)).data);
+  const input = { group, resource, node, incomplete };
+  const consequences = consequencesOf((await context.client.call('trustLeg', input)).data);
   if (yes) for (const text of consequences) context.notice(text);
   else await confirm(group, `Trust the leg of ${node}?`, consequences);
-  const answer = await context.client.post<TrustAnswer>(path, { ...body, yes: true });
+  const answer = await context.client.call('trustLeg', { ...input, yes: true });
   const other = otherNode(answer.data);
   return printResult(context, answer, [
     `the leg of ${node} is current, so ${group} may start there; \`holdfast status\` shows the result`,
@@ -104,8 +93,8 @@ export async function verify(
   group: string,
   { resource, repair = false }: Named & { readonly repair?: boolean },
 ): Promise<ExitCode> {
-  const ask = (step: VerifyMirrorRequest['step']) =>
-    context.client.post<MirrorComparison>(mirrorPath(group, 'verify'), { resource, step });
+  const ask = (step: RequestOf<'verifyMirror'>['step']) =>
+    context.client.call('verifyMirror', { group, resource, step });
   let answer = await ask('begin');
   while (!answer.data.isDone) {
     const { doneBytes, dataBytes } = answer.data;
@@ -133,15 +122,14 @@ export async function deleteMirror(
   group: string,
   { resource, yes }: Named & { readonly yes?: boolean },
 ): Promise<ExitCode> {
-  const path = mirrorPath(group, 'delete');
   if (!yes) {
-    const { data } = await context.client.post<DeletedMirror>(path, { resource });
+    const { data } = await context.client.call('deleteMirror', { group, resource });
     await confirm(group, `Delete ${group}/${data.resource}?`, [
       'The cluster forgets which disks are the legs of this mirror, and which of them are current.',
       `${group} then no longer starts on their data. If only a path in \`legs\` is wrong, correct it instead.`,
     ]);
   }
-  const answer = await context.client.post<DeletedMirror>(path, { resource, yes: true });
+  const answer = await context.client.call('deleteMirror', { group, resource, yes: true });
   const { resource: name, current } = answer.data;
   const undo = `to use their data again, run \`holdfast mirror trust ${group} ${current[0] ?? 'NODE'}\``;
   return printResult(context, answer, [

@@ -71,7 +71,7 @@ export async function doctor(context: CommandContext, options: DoctorOptions): P
     findings.push(...(await examineMirrors(defined, snapshot?.data.state ?? null)));
   if (snapshot !== null) findings.push(...(await examineEncryption(context, snapshot)));
   if (status !== null) {
-    const history = await context.client.get<HistoryEntry[]>(`/v1/history?limit=${HISTORY_LIMIT}`);
+    const history = await context.client.call('history', { limit: HISTORY_LIMIT });
     findings.push(...checkPulse(status, history.data));
   }
   const failures = findings.filter(({ level }) => level === 'failure').length;

@@ -15,7 +15,7 @@ export async function examineEncryption(
 ): Promise<Findings> {
   if (encryptedPeers(data.state, answeredBy).length === 0) return [];
   try {
-    const trials = await client.post<readonly EncryptionTrial[]>('/v1/encryption-trial', {});
+    const trials = await client.call('tryEncryption', {});
     return trials.data.map(checkTrial);
   } catch (error) {
     if (!(error instanceof HoldfastError)) throw error;

@@ -4,12 +4,7 @@ import type { MemberRole, Mode } from '../../cluster/command.ts';
 import { policyOf } from '../../cluster/policy.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import { durationText } from '../../lib/duration.ts';
-import type {
-  ConfirmOffAnswer,
-  GroupStatus,
-  ModeSubject,
-  RoleAnswer,
-} from '../../operator/api/operator.ts';
+import type { GroupStatus, ModeSubject } from '../../operator/api/operator.ts';
 import { type CommandContext, printResult, stateOf, statusOf, usage } from '../command.ts';
 import type { ExitCode } from '../exit-codes.ts';
 import { awaitResult, STEADY_MS, type WaitOptions } from './await-result.ts';
@@ -48,7 +43,7 @@ export async function move(
 
 export async function unmove(context: CommandContext, group: string): Promise<ExitCode> {
   const before = groupOf(await stateOf(context), group);
-  const answer = await context.client.post(`/v1/groups/${encodeURIComponent(group)}/unmove`, {});
+  const answer = await context.client.call('unmove', { group });
   if (!before?.locationPreference)
     return printResult(context, answer, [`${group} has no preference from a move.`]);
   const { owner, definition, locationPreference } = before;
@@ -63,7 +58,7 @@ export async function disarm(
   context: CommandContext,
   { for: forMs }: { readonly for: number },
 ): Promise<ExitCode> {
-  const answer = await context.client.post('/v1/disarm', { forMs });
+  const answer = await context.client.call('disarm', { forMs });
   const { groups } = (await statusOf(context)).data;
   const mirrored = groups.flatMap(({ group, mirrors }) => (mirrors === undefined ? [] : group));
   return printResult(context, answer, [
@@ -78,12 +73,12 @@ export async function disarm(
 }
 
 export async function arm(context: CommandContext): Promise<ExitCode> {
-  const answer = await context.client.post('/v1/arm', {});
+  const answer = await context.client.call('arm', {});
   return printResult(context, answer, ['every group is armed: it fails over again']);
 }
 
 export async function confirmOff(context: CommandContext, nodes: string[]): Promise<ExitCode> {
-  const answer = await context.client.post<ConfirmOffAnswer>('/v1/confirm-off', { nodes });
+  const answer = await context.client.call('confirmOff', { nodes });
   const { leases, groups } = answer.data;
   const lines = [
     ...leases.map((node) => `the extended lease of ${node} has ended, so its groups may fail over`),
@@ -98,12 +93,14 @@ export async function cleanup(
   group: string | undefined,
   { node, ...options }: WaitOptions & Readonly<{ node?: string; acceptLateWrites?: boolean }>,
 ): Promise<ExitCode> {
-  const order = options.acceptLateWrites ? 'accept-late-writes' : 'cleanup';
+  const order = options.acceptLateWrites ? 'acceptLateWrites' : 'cleanupGroup';
   const name = group ?? node;
   if (name === undefined || (group !== undefined && node !== undefined))
     throw usage('name a GROUP, or --node NODE');
-  const path = `/v1/${node === undefined ? 'groups' : 'members'}/${encodeURIComponent(name)}/${order}`;
-  const answer = await context.client.post(path, {});
+  const answer =
+    node === undefined
+      ? await context.client.call(order, { group: name })
+      : await context.client.call('cleanupNode', { node });
   const results = await awaitResult(
     context,
     options,
@@ -121,8 +118,7 @@ export async function acceptData(
   { empty = false, collation, ...options }: AcceptOptions,
 ): Promise<ExitCode> {
   if (empty && collation !== undefined) throw usage('use either --empty or --collation');
-  const path = `/v1/groups/${encodeURIComponent(group)}/accept-data`;
-  const answer = await context.client.post(path, { resource, empty, collation });
+  const answer = await context.client.call('acceptData', { group, resource, empty, collation });
   if (collation !== undefined && options.wait)
     await untilAccepted(context, group, collation, options);
   const results = await awaitResult(
@@ -159,7 +155,7 @@ async function untilAccepted(
 }
 
 export async function inherit(context: CommandContext, node: string): Promise<ExitCode> {
-  const answer = await context.client.post(`/v1/members/${encodeURIComponent(node)}/inherit`, {});
+  const answer = await context.client.call('inherit', { node });
   return printResult(context, answer, [
     `${node} has inherited its initiator names; never start a removed machine with one of them`,
   ]);
@@ -177,8 +173,7 @@ export async function setRole(
   node: string,
   { force = false }: { readonly force?: boolean },
 ): Promise<ExitCode> {
-  const path = `/v1/members/${encodeURIComponent(node)}/role`;
-  const answer = await context.client.post<RoleAnswer>(path, { role, force });
+  const answer = await context.client.call('setRole', { node, role, force });
   const { from, to } = answer.data;
   const change = from === to ? `already has the role ${to}` : `${ROLE_TEXTS[to]} (was ${from})`;
   const line = `${node} ${change}; \`holdfast members\` and \`holdfast watch\` show the progress`;
@@ -204,7 +199,7 @@ export async function setMode(
   // Plain maintenance starts and stops nothing.
   const waits = options.wait && (mode !== 'maintenance' || upTo !== undefined);
   const goal = waits ? await goalOf(context, subject, mode) : null;
-  const answer = await context.client.post('/v1/mode', { subject, mode });
+  const answer = await context.client.call('setMode', { subject, mode });
   const steadyMs = mode === 'online' ? STEADY_MS : 0;
   const results = goal === null ? [] : await awaitResult(context, options, goal, steadyMs);
   if (upTo !== undefined) {
@@ -232,7 +227,7 @@ async function goalOf(context: CommandContext, subject: ModeSubject, mode: Mode)
   if (subject.kind === 'volume') return allSettles(subject.volume);
   if (subject.kind !== 'node') return groupsSettle(({ group }) => group === subject.group);
   const { node } = subject;
-  const { data } = await context.client.get<readonly GroupStatus[]>('/v1/groups');
+  const { data } = await context.client.call('groups', {});
   const names = (isChosen: (group: GroupStatus) => boolean) =>
     data.filter(isChosen).map(({ group }) => group);
   const owned = names(({ owner }) => owner === node);

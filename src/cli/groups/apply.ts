@@ -8,7 +8,7 @@ import { readConfigText, Source } from '../../config/source.ts';
 import { changedValues } from '../../config/written.ts';
 import { hasCode } from '../../lib/error.ts';
 import { describeDisks, knownDisks, listDisks } from '../../linux/disk/known-disks.ts';
-import type { Answer, ApplyAnswer, MemberStatus } from '../../operator/api/operator.ts';
+import type { Answer, ApplyAnswer } from '../../operator/api/operator.ts';
 import { type CommandContext, printResult, stateOf, usage } from '../command.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { renderFaults } from '../render/faults.ts';
@@ -27,6 +27,12 @@ export type ApplyOptions = WaitOptions & {
   readonly cutOff?: boolean;
 };
 
+/** Sends the request of an `apply`, or of a rollback. */
+type Send = (safety: {
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+}) => Promise<Answer<ApplyAnswer>>;
+
 export async function apply(
   context: CommandContext,
   options: ApplyOptions,
@@ -38,22 +44,18 @@ export async function apply(
     throw usage('name a file with -f, or a group with --rollback');
   }
   if (rollback !== undefined) {
-    const path = `/v1/groups/${encodeURIComponent(rollback)}/rollback`;
-    return await make(
-      context,
-      path,
-      { revision: revision ?? null },
-      { groups: [rollback] },
-      options,
-    );
+    const send: Send = (safety) =>
+      context.client.call('rollback', { group: rollback, revision, ...safety });
+    return await make(context, send, { groups: [rollback] }, options);
   }
   const wanted = await read(context, file ?? '');
   if (wanted === null) return EXIT.configuration;
   await warnOfMissingDisks(context, wanted);
   const groups = wanted.groups.map(({ group }) => group);
   const unready = await withUncreatedMirrors(context, wanted);
-  const body = { ...wanted, prune, cutOff };
-  return await make(context, '/v1/apply', body, { groups, unready }, options);
+  const send: Send = (safety) =>
+    context.client.call('apply', { ...wanted, prune, cutOff, ...safety });
+  return await make(context, send, { groups, unready }, options);
 }
 
 /** These groups cannot start before `holdfast mirror create`. */
@@ -67,7 +69,7 @@ async function withUncreatedMirrors(context: CommandContext, { groups }: WantedG
 
 async function read(context: CommandContext, file: string): Promise<WantedGroups | null> {
   const text = await readConfigText(file);
-  const { data } = await context.client.get<readonly MemberStatus[]>('/v1/members');
+  const { data } = await context.client.call('members', {});
   const nodes = data.map(({ node }) => node);
   const namesTimeouts = valueAt(new Source(file, text).value, 'timeouts') !== undefined;
   const state = namesTimeouts ? await stateOf(context) : null;
@@ -101,8 +103,8 @@ async function warnOfMissingDisks(context: CommandContext, { groups, volumes = [
 }
 
 /** Null while an owner pulls a new image, which it must see before it stops the old container. */
-function tryOut(context: CommandContext, path: string, body: object) {
-  return context.client.post<ApplyAnswer>(path, { ...body, dryRun: true }).catch((error) => {
+function tryOut(context: CommandContext, send: Send) {
+  return send({ dryRun: true }).catch((error) => {
     if (!hasCode(error, 'IMAGE_PULLING')) throw error;
     context.progress('waiting for the pull of an image');
     return null;
@@ -115,12 +117,11 @@ function tryOut(context: CommandContext, path: string, body: object) {
  */
 async function make(
   context: CommandContext,
-  path: string,
-  body: object,
+  send: Send,
   { groups, unready = [] }: { groups: readonly string[]; unready?: readonly string[] },
   { yes = false, dryRun = false, ...options }: ApplyOptions,
 ): Promise<ExitCode> {
-  const asked = await waitFor(context, () => tryOut(context, path, body), options.timeout);
+  const asked = await waitFor(context, () => tryOut(context, send), options.timeout);
   const { changes } = asked.data;
   const { terminal } = context;
   if (!context.json) context.print(renderChanges(terminal, asked));
@@ -141,7 +142,7 @@ async function make(
     await awaitResult(context, options, goal);
     return printResult(context, asked, next);
   }
-  const answer = await context.client.post<ApplyAnswer>(path, { ...body, yes });
+  const answer = await send({ yes });
   const results = [...(await awaitResult(context, options, goal)), ...next];
   const accepted = 'accepted; `holdfast status` shows the result';
   return printResult(context, answer, results.length > 0 ? results : [accepted]);

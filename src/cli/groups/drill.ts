@@ -81,10 +81,10 @@ async function failOver(
     const detail = `${failed.resource} is ${conditionText(failed)}`;
     throw new HoldfastError('DRILL_FAILED', { group, detail });
   }
-  const query = `group=${encodeURIComponent(group)}`;
-  const answer = await context.client.get<readonly Timeline[]>(`/v1/timeline?${query}`);
+  const answer = await context.client.call('timelines', { group });
   const timeline = answer.data.at(-1);
-  if (timeline === undefined) throw new HoldfastError('BAD_ANSWER', { path: '/v1/timeline' });
+  if (timeline === undefined)
+    throw new HoldfastError('BAD_ANSWER', { detail: `no timeline of ${group}` });
   const over = overruns(timeline, budgets);
   const held = Object.keys(budgets).length === 0 ? 'no budget is set' : 'within its budgets';
   printResult(context, { ...answer, data: { timeline, budgets, overruns: over } }, [

@@ -4,7 +4,6 @@ import { groupsNeededBy } from '../../cluster/policy.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import { HoldfastError } from '../../lib/error.ts';
-import type { RestartAnswer } from '../../operator/api/operator.ts';
 import { type CommandContext, printResult, stateOf, statusOf } from '../command.ts';
 import { confirm } from '../confirm.ts';
 import type { ExitCode } from '../exit-codes.ts';
@@ -12,8 +11,6 @@ import type { Lines } from '../render/terminal.ts';
 import { awaitResult, type WaitOptions } from './await-result.ts';
 import { groupRestarts, groupStarts, groupStops } from './goals.ts';
 import { orderResource } from './resource-verbs.ts';
-
-const pathOf = (group: string, verb: string) => `/v1/groups/${encodeURIComponent(group)}/${verb}`;
 
 /** Without results, the command has not waited. */
 function orAccepted(results: Lines, group: string, verb: string): Lines {
@@ -49,7 +46,7 @@ export async function start(
   group: string,
   options: WaitOptions,
 ): Promise<ExitCode> {
-  const answer = await context.client.post(pathOf(group, 'start'), {});
+  const answer = await context.client.call('startGroup', { group });
   const results = await awaitResult(context, options, groupStarts(group));
   return printResult(context, answer, orAccepted(results, group, 'start'));
 }
@@ -59,7 +56,7 @@ export async function stop(
   group: string,
   options: WaitOptions,
 ): Promise<ExitCode> {
-  const answer = await context.client.post(pathOf(group, 'stop'), {});
+  const answer = await context.client.call('stopGroup', { group });
   for (const text of dependentsTexts(await stateOf(context), group, `${group} runs`))
     context.notice(text);
   const results = await awaitResult(context, options, groupStops(group), 0);
@@ -78,7 +75,7 @@ export async function restart(
 ): Promise<ExitCode> {
   if (resource !== undefined)
     return await orderResource(context, { group, resource, verb: 'restart' }, options);
-  const answer = await context.client.post<RestartAnswer>(pathOf(group, 'restart'), {});
+  const answer = await context.client.call('restartGroup', { group });
   const results = await awaitResult(context, options, groupRestarts(group, answer.data.epoch));
   return printResult(context, answer, orAccepted(results, group, 'restart'));
 }
@@ -108,10 +105,10 @@ export async function deleteGroup(
     ]);
   }
   // A graceful stop may take longer than one request to the daemon may last.
-  await context.client.post(pathOf(group, 'stop'), {});
+  await context.client.call('stopGroup', { group });
   await awaitResult(context, { wait: true, timeout }, groupStops(group), 0);
   await warnOfLeftovers(context, group);
-  const answer = await context.client.post(pathOf(group, 'delete'), {});
+  const answer = await context.client.call('deleteGroup', { group });
   return printResult(context, answer, [
     `${group} is deleted; the data on its disks are not touched`,
     `\`holdfast apply --rollback ${group}\` brings the group back`,

@@ -1,25 +1,18 @@
 /** Orders a move. If the target's leg of a mirror is catching up, it waits for the copy and then orders again. */
 import { hasCode } from '../../lib/error.ts';
-import type { Answer, MoveAnswer } from '../../operator/api/operator.ts';
+import type { Answer, InputOf, MoveAnswer } from '../../operator/api/operator.ts';
 import { type CommandContext, groupStatusOf } from '../command.ts';
 import { awaitResult, type WaitOptions } from './await-result.ts';
 import { legsLetMove, mayMoveAfterCopy } from './goals.ts';
 
-type Move = {
-  readonly group: string;
-  readonly to: string | null | undefined;
-  readonly locationPreferenceMs: number;
-};
-
 /** @throws {HoldfastError} the refusal of the move, or an error of `awaitResult`; the group stays where it is then */
 export async function orderMove(
   context: CommandContext,
-  { group, ...request }: Move,
+  request: InputOf<'move'>,
   options: WaitOptions,
 ): Promise<Answer<MoveAnswer>> {
-  const order = () =>
-    context.client.post<MoveAnswer>(`/v1/groups/${encodeURIComponent(group)}/move`, request);
-  const to = request.to ?? null;
+  const order = () => context.client.call('move', request);
+  const { group, to = null } = request;
   try {
     return await order();
   } catch (error) {

@@ -12,8 +12,8 @@ export async function reboot(
   node: string,
   options: { wait: boolean; timeout: number; cancel?: boolean },
 ) {
-  const order = options.cancel ? 'cancel-reboot' : 'reboot';
-  const answer = await context.client.post(`/v1/members/${encodeURIComponent(node)}/${order}`, {});
+  const order = options.cancel ? 'cancelReboot' : 'reboot';
+  const answer = await context.client.call(order, { node });
   if (options.cancel) return printResult(context, answer, [`The reboot of ${node} is cancelled.`]);
   const asked = [
     `When it is its turn, ${node} hands its groups over, reboots and comes back.`,

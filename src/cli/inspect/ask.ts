@@ -1,11 +1,17 @@
 /** The commands that only ask: status, members, groups, volumes, timeline, history and why. */
 
-import type { HistoryEntry } from '../../cluster/state.ts';
 import { HoldfastError, hasCode } from '../../lib/error.ts';
 import { nearest } from '../../lib/nearest.ts';
 import { writeOutput } from '../../linux/host/trusted-path.ts';
 import { narrowed } from '../../operator/api/alerts.ts';
-import type { Answer, ClusterStatus, Explanation, Timeline } from '../../operator/api/operator.ts';
+import type {
+  Answer,
+  AnswerOf,
+  ClusterStatus,
+  Explanation,
+  InputOf,
+  Timeline,
+} from '../../operator/api/operator.ts';
 import { titleOf } from '../../operator/explain/chart/timeline-chart.ts';
 import { timelineSvg } from '../../operator/explain/chart/timeline-svg.ts';
 import { type CommandContext, printAnswer, printResult, statusOf, usage } from '../command.ts';
@@ -28,7 +34,7 @@ export async function status(
   { current = false, check = false, watch = false }: StatusOptions,
 ): Promise<ExitCode> {
   if (watch) throw usage('to redraw the status as it changes, run `holdfast watch --status`');
-  const whole = await context.client.get<ClusterStatus>(`/v1/status?current=${current}`);
+  const whole = await context.client.call('status', { current });
   const answer = group === undefined ? whole : { ...whole, data: statusOfGroup(whole.data, group) };
   if (check) {
     const { line, exitCode } = checkOf(answer);
@@ -59,24 +65,26 @@ function guessFor(name: string, known: readonly string[]): { readonly 'did you m
 
 /** The text has the alerts of the groups too, which only the whole status knows. */
 export function groups(context: CommandContext, options: Current): Promise<ExitCode> {
-  return overview(context.json ? 'groups' : 'status', renderGroupsAlone)(context, options);
+  const print = context.json ? overview('groups', () => []) : overview('status', renderGroupsAlone);
+  return print(context, options);
 }
 
 export const members = overview('members', renderMembers);
 export const volumes = overview('volumes', renderVolumes);
 
-function overview<T>(part: string, render: (terminal: Terminal, data: T) => Lines) {
+function overview<Part extends 'status' | 'members' | 'groups' | 'volumes'>(
+  part: Part,
+  render: (terminal: Terminal, data: AnswerOf<Part>['data']) => Lines,
+) {
   return async (context: CommandContext, { current = false }: Current) => {
-    const answer = await context.client.get<T>(`/v1/${part}?current=${current}`);
+    const answer = await context.client.call(part, { current } as InputOf<Part>);
     printAnswer(context, answer, render);
     return current && answer.stale ? EXIT.stale : EXIT.ok;
   };
 }
 
-/** The options `limit`, `group`, `volume` and `node` are the parameters of the query. */
-export async function history(context: CommandContext, options: Record<string, string>) {
-  const path = `/v1/history?${new URLSearchParams(options)}`;
-  return printAnswer(context, await context.client.get<HistoryEntry[]>(path), renderHistory);
+export async function history(context: CommandContext, options: InputOf<'history'>) {
+  return printAnswer(context, await context.client.call('history', options), renderHistory);
 }
 
 export async function why(context: CommandContext, subject: string): Promise<ExitCode> {
@@ -89,8 +97,7 @@ export async function timeline(
   group: string | undefined,
   { last, svg }: { readonly last: number; readonly svg?: string },
 ): Promise<ExitCode> {
-  const query = group === undefined ? '' : `?group=${encodeURIComponent(group)}`;
-  const all = await context.client.get<readonly Timeline[]>(`/v1/timeline${query}`);
+  const all = await context.client.call('timelines', { group });
   if (svg !== undefined) return await draw(context, svg, all.data.at(-1));
   return printAnswer(context, { ...all, data: all.data.slice(-last) }, (terminal, timelines) => {
     if (timelines.length === 0) return ['the history has no failover'];
@@ -123,20 +130,19 @@ async function explanationOf(
   { client }: CommandContext,
   subject: string,
 ): Promise<Answer<Explanation>> {
-  const name = encodeURIComponent(subject);
-  const kinds = {
-    groups: 'UNKNOWN_GROUP',
-    members: 'UNKNOWN_NODE',
-    volumes: 'UNKNOWN_VOLUME',
-  } as const;
-  for (const [kind, unknown] of Object.entries(kinds)) {
+  const questions = [
+    ['UNKNOWN_GROUP', () => client.call('whyGroup', { group: subject })],
+    ['UNKNOWN_NODE', () => client.call('whyNode', { node: subject })],
+    ['UNKNOWN_VOLUME', () => client.call('whyVolume', { volume: subject })],
+  ] as const;
+  for (const [unknown, ask] of questions) {
     try {
-      return await client.get<Explanation>(`/v1/${kind}/${name}/why`);
+      return await ask();
     } catch (error) {
       if (!hasCode(error, unknown)) throw error;
     }
   }
-  if (subject === 'timeouts') return await client.get<Explanation>('/v1/timeouts/why');
+  if (subject === 'timeouts') return await client.call('whyTimeouts', {});
   const { data } = await statusOf({ client });
   throw new HoldfastError('UNKNOWN_SUBJECT', {
     subject,

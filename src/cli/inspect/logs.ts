@@ -78,12 +78,12 @@ class OutputReader {
   /** Prints the next piece of each resource. */
   async print(node: string, resources: readonly string[]): Promise<readonly OutputPiece[]> {
     const context = this.#context;
-    const path = `/v1/groups/${encodeURIComponent(this.#group)}/output`;
+    const group = this.#group;
     const pieces = [];
     for (const resource of resources) {
       const source = `${node} ${resource}`;
       const cursor = this.#cursors.get(source);
-      const { data } = await context.client.post<OutputPiece>(path, { node, resource, cursor });
+      const { data } = await context.client.call('output', { group, node, resource, cursor });
       this.#cursors.set(source, data.cursor);
       const prefix = paint(context.terminal, 'dim', `${source} |`);
       for (const line of linesOf(data.text).slice(cursor === undefined ? -this.#options.lines : 0))

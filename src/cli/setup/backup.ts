@@ -31,8 +31,8 @@ export type Backup = z.infer<typeof backupSchema>;
 export async function backup(context: CommandContext, file: string, options: { config: string }) {
   const { client } = context;
   // The daemon refuses this empty order to a read-only user, whose backup would lack all parameters.
-  await client.post('/v1/apply', { dryRun: true });
-  const { stale } = await client.get('/v1/members?current=true');
+  await client.call('apply', { dryRun: true });
+  const { stale } = await client.call('members', { current: true });
   if (stale) throw new HoldfastError('NO_QUORUM', { command: 'backup' });
   const { clusterId, answeredBy: node, data } = await snapshotOf(context);
   if (data.state.clusterId === null) throw new HoldfastError('NO_CLUSTER');

@@ -5,7 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { foundedFileText, writeConfig } from '../../config/new-file.ts';
-import type { InviteAnswer } from '../../operator/api/operator.ts';
+import type { RequestOf } from '../../operator/api/operator.ts';
 import { type CommandContext, printResult, usage } from '../command.ts';
 import type { ExitCode } from '../exit-codes.ts';
 import type { Lines } from '../render/terminal.ts';
@@ -36,7 +36,11 @@ export type InitOptions = PlaceOptions &
     readonly invite?: readonly string[];
   };
 
-type Invited = { readonly node: string; readonly role: string; readonly addresses: Addresses };
+type Invited = {
+  readonly node: string;
+  readonly role: RequestOf<'invite'>['role'];
+  readonly addresses: Addresses;
+};
 
 /** The command for another machine. It holds no secret, and asks for the token. */
 type Join = { readonly node: string; readonly command: string; readonly token: string };
@@ -75,7 +79,11 @@ export async function init(context: CommandContext, options: InitOptions): Promi
   });
   await writeConfig(path, text);
   const unknown = Object.fromEntries(interconnects.map((over) => [over, 'HOST:PORT']));
-  const invited = invite.map((name) => ({ node: name, role: 'voter', addresses: unknown }));
+  const invited = invite.map((name) => ({
+    node: name,
+    role: 'voter' as const,
+    addresses: unknown,
+  }));
   const joins = start ? await begin(context, invited) : null;
   const result = { ok: true, clusterId, node, peerId, timeouts, hypervisor, witness, config: path };
   return printResult(context, { ...result, joins: joins ?? [] }, [
@@ -120,7 +128,7 @@ async function invitation(context: CommandContext, { node, role }: Invited): Pro
   const request = { node, role, lifetimeMs: INVITATION_MS };
   for (let left = FOUNDING_TRIES; ; left -= 1) {
     try {
-      return (await context.client.post<InviteAnswer>('/v1/invitations', request)).data.token;
+      return (await context.client.call('invite', request)).data.token;
     } catch (error) {
       if (left === 0 || (error as { code?: unknown }).code !== 'NO_CLUSTER') throw error;
       await sleep(FOUNDING_PAUSE_MS);

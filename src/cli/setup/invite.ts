@@ -21,14 +21,9 @@ export type InviteOptions = {
 export async function invite(context: CommandContext, options: InviteOptions): Promise<ExitCode> {
   const { revoke, list } = options;
   const { client } = context;
-  if (list === true)
-    return printAnswer(
-      context,
-      await client.get<InvitationStatus[]>('/v1/invitations'),
-      renderList,
-    );
+  if (list === true) return printAnswer(context, await client.call('invitations', {}), renderList);
   if (revoke !== undefined) {
-    const answer = await client.post(`/v1/invitations/${encodeURIComponent(revoke)}/revoke`, {});
+    const answer = await client.call('revokeInvitation', { peer: revoke });
     return printResult(context, answer, [`the invitation ${revoke} is revoked`]);
   }
   const lifetimeMs = parseDuration(options.expires ?? '1h');
@@ -37,7 +32,7 @@ export async function invite(context: CommandContext, options: InviteOptions): P
       `--expires: ${missingUnit(options.expires) ?? 'expected a duration such as 30min or 1h'}`,
     );
   }
-  const answer = await client.post<InviteAnswer>('/v1/invitations', {
+  const answer = await client.call('invite', {
     node: options.replace ?? options.node ?? null,
     ...(options.replace !== undefined && { replace: true }),
     role: options.learner === true ? 'learner' : 'voter',

@@ -66,9 +66,9 @@ export async function restore(context: CommandContext, file: string, options: Re
   await createLog(checkedConfig(place.path, text), state);
   await writeConfig(place.path, text);
 
-  const invited = members
-    .filter(({ member, role }) => member.node !== node && role !== 'leaving')
-    .map(({ member, role }) => ({ ...member, role }));
+  const invited = members.flatMap(({ member, role }) =>
+    member.node === node || role === 'leaving' ? [] : { ...member, role },
+  );
   const joins = start ? await begin(context, invited) : null;
   const { clusterId, lastEpoch } = state;
   const result = { ok: true, clusterId, node, config: place.path, lastEpoch, unread };

@@ -35,7 +35,7 @@ export async function serve(
 
 export async function use(context: CommandContext, text: string): Promise<ExitCode> {
   const address = await testedAddress(text);
-  const order = () => context.client.post('/v1/witness', { address });
+  const order = () => context.client.call('setWitness', { address });
   const answer = await order().catch(async (error: unknown) => {
     if (!hasCode(error, 'WITNESS_NOT_ADMITTED')) throw error;
     const { clusterId, members } = await stateOf(context);
@@ -51,7 +51,7 @@ export async function use(context: CommandContext, text: string): Promise<ExitCo
 }
 
 export async function remove(context: CommandContext): Promise<ExitCode> {
-  const answer = await context.client.post('/v1/witness', { address: null });
+  const answer = await context.client.call('setWitness', { address: null });
   return printResult(context, answer, [
     'The witness stops voting as soon as the servers have a majority without it.',
     'Two servers without a witness survive no failure.',

@@ -3,7 +3,8 @@ import { type IncomingMessage, request } from 'node:http';
 import { userInfo } from 'node:os';
 import { isComposite } from '../../lib/equal.ts';
 import { HoldfastError, isProblemCode, messageOf } from '../../lib/error.ts';
-import type { Answer, WatchedEvent } from './operator.ts';
+import { PLAIN_PATHS, routeOf } from './operations.ts';
+import type { Answer, AnswerOf, InputOf, OperationName, WatchedEvent } from './operator.ts';
 
 export const DEFAULT_SOCKET = '/run/holdfast/holdfast.sock';
 
@@ -26,14 +27,16 @@ export class Client {
     this.#reason = reason;
   }
 
-  /** @throws {HoldfastError} the daemon's own refusal, DAEMON_UNREACHABLE or BAD_ANSWER. */
-  async get<T>(path: string): Promise<Answer<T>> {
-    return await this.#exchange('GET', path, null);
-  }
-
-  /** @throws {HoldfastError} as `get`. */
-  async post<T>(path: string, body: object): Promise<Answer<T>> {
-    return await this.#exchange('POST', path, JSON.stringify(body));
+  /**
+   * Runs an operation of `operations.ts`.
+   * @throws {HoldfastError} the daemon's own refusal, DAEMON_UNREACHABLE or BAD_ANSWER.
+   */
+  async call<Name extends OperationName>(
+    name: Name,
+    input: InputOf<Name>,
+  ): Promise<AnswerOf<Name>> {
+    const { method, path, body } = httpRequestOf(name, input as Fields);
+    return (await this.#exchange(method, path, body)) as AnswerOf<Name>;
   }
 
   /**
@@ -47,7 +50,7 @@ export class Client {
     try {
       const headers = after === null ? {} : { 'last-event-id': String(after) };
       const limits = { limitMs: SILENCE_LIMIT_MS, signal, headers };
-      const response = await this.#send('GET', '/v1/events', null, limits);
+      const response = await this.#send('GET', PLAIN_PATHS.events, null, limits);
       if (response.statusCode !== 200) throw refusal(await textOf(response));
       let incomplete = '';
       response.setEncoding('utf8');
@@ -67,7 +70,7 @@ export class Client {
     throw this.#unreachable(new Error('the daemon ended the stream of events'));
   }
 
-  async #exchange<T>(method: string, path: string, body: string | null): Promise<Answer<T>> {
+  async #exchange(method: string, path: string, body: string | null): Promise<Answer<unknown>> {
     try {
       const response = await this.#send(method, path, body, { limitMs: ANSWER_LIMIT_MS });
       const text = await textOf(response);
@@ -76,7 +79,7 @@ export class Client {
       if (!isComposite(answer) || !('data' in answer)) {
         throw new HoldfastError('BAD_ANSWER', { path });
       }
-      return answer as Answer<T>;
+      return answer as Answer<unknown>;
     } catch (error) {
       throw this.#unreachable(error);
     }
@@ -110,6 +113,23 @@ export class Client {
     const context = { socket: this.socketPath, detail: messageOf(error) };
     return new HoldfastError('DAEMON_UNREACHABLE', context, { cause: error });
   }
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** The field that the path names goes there. The other fields are the query of a GET, or the body of a POST. */
+function httpRequestOf(name: OperationName, input: Fields) {
+  const { method, path: template, placeholder } = routeOf(name);
+  const path =
+    placeholder === null
+      ? template
+      : template.replace(`{${placeholder}}`, encodeURIComponent(String(input[placeholder])));
+  const fields = Object.entries(input).filter(
+    ([key, value]) => key !== placeholder && value !== undefined,
+  );
+  if (method === 'POST') return { method, path, body: JSON.stringify(Object.fromEntries(fields)) };
+  const query = fields.map(([key, value]) => `${key}=${encodeURIComponent(String(value))}`);
+  return { method, path: query.length === 0 ? path : `${path}?${query.join('&')}`, body: null };
 }
 
 type SendOptions = {

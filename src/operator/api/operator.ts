@@ -1,69 +1,74 @@
-/** The port `Daemon`, and all types of the operator interface. Importing this file loads no code. */
-import type { CommandOf, Mode } from '../../cluster/command.ts';
-import type { HistoryEntry } from '../../cluster/state.ts';
-import type { GroupId } from '../../lib/ids.ts';
+/** The port `Daemon`, and all types of the API, derived from `operations.ts`. Importing this file loads no code. */
+import type { z } from 'zod';
+import type { Wanted } from '../../cluster/wanted/wanted.ts';
 import type { ClusterSnapshot } from '../what-if/what-if.ts';
-import type * as requests from './requests.ts';
-import type * as answers from './schemas.ts';
+import type { OPERATIONS, OperationName } from './operations.ts';
+import type { REQUESTS, RequestName } from './requests.ts';
+import type { Answer, ClusterEvent, SCHEMAS, SchemaName } from './schemas.ts';
 
+export type { OperationName } from './operations.ts';
 export type * from './requests.ts';
 export type * from './schemas.ts';
 
-type Answered<T> = Promise<answers.Answer<T>>;
+type Table = typeof OPERATIONS;
+
+/** The operations that a GET asks for. */
+export type QuestionName = {
+  [Name in OperationName]: Table[Name]['route'] extends `GET ${string}` ? Name : never;
+}[OperationName];
+
+type InPath<Name extends OperationName> =
+  Table[Name]['route'] extends `${string}{${infer Field}}${string}`
+    ? Readonly<Record<Field, string>>
+    : unknown;
+
+type SchemaOf<Name extends OperationName> = Table[Name] extends {
+  input: infer Input extends RequestName;
+}
+  ? (typeof REQUESTS)[Input]
+  : z.ZodUnknown;
+
+type DeepReadonly<T> = T extends object ? { readonly [Key in keyof T]: DeepReadonly<T[Key]> } : T;
+/** The compiler would accept any field for `unknown` or `{}`. */
+type OrEmpty<T> = [keyof T] extends [never] ? Readonly<Record<string, never>> : T;
+
+type Parsed<Name extends OperationName> = z.output<SchemaOf<Name>>;
+/** A query has only texts, but its client passes the numbers and booleans that they stand for. */
+type Sent<Name extends OperationName> = Name extends QuestionName
+  ? { [Key in keyof Parsed<Name>]?: Parsed<Name>[Key] | undefined }
+  : z.input<SchemaOf<Name>>;
+
+/** What a client passes: the name in the path, and the query or the body. It may leave out what has a default. */
+export type InputOf<Name extends OperationName> = OrEmpty<InPath<Name> & DeepReadonly<Sent<Name>>>;
+
+/** What the daemon gets: the checked input with its defaults. The server also checks the definitions of `apply`. */
+export type RequestOf<Name extends OperationName> = Name extends 'apply'
+  ? Wanted & Omit<Parsed<Name>, keyof Wanted>
+  : OrEmpty<InPath<Name> & DeepReadonly<Parsed<Name>>>;
+
+/** The schema of a snapshot promises no form, because that changes between releases. */
+type Named<Data> = Data extends 'ClusterSnapshot'
+  ? ClusterSnapshot
+  : Data extends `${infer Element}[]`
+    ? readonly Named<Element>[]
+    : z.infer<(typeof SCHEMAS)[Data & SchemaName]>;
+
+export type AnswerOf<Name extends OperationName> = Answer<Named<Table[Name]['data']>>;
 
 /**
- * What the operator server needs from the node. `by` names the operator, for the history. A method refuses by
- * rejecting with a `HoldfastError`.
+ * What the operator server needs from the node: a method for each operation. `by` names the operator, for the history.
+ * A method refuses by rejecting with a `HoldfastError`.
  */
 export type Daemon = {
-  /** `current` waits for a ReadIndex round. The answer is `stale` if that round does not finish in time. */
-  status(options: { readonly current: boolean }): Answered<answers.ClusterStatus>;
-  timelines(options: { readonly group: GroupId | null }): Answered<readonly answers.Timeline[]>;
-  history(options: { readonly limit: number }): Answered<readonly HistoryEntry[]>;
-  move(request: requests.MoveRequest, by: string): Answered<answers.MoveAnswer>;
-  /** These three resolve when the command is committed. `start` also clears the failures of a group that is down. */
-  startGroup(group: GroupId, by: string): Answered<null>;
-  stopGroup(group: GroupId, by: string): Answered<null>;
-  restartGroup(group: GroupId, by: string): Answered<answers.RestartAnswer>;
-  /** Stops the group first, and resolves when it is deleted. */
-  deleteGroup(group: GroupId, by: string): Answered<null>;
-  /** Resolves when the order is committed. The status of the group shows its result. */
-  orderResource(request: requests.ResourceRequest, by: string): Answered<answers.OrderAnswer>;
-  unmove(group: GroupId, by: string): Answered<null>;
-  setMode(subject: requests.ModeSubject, mode: Mode, by: string): Answered<null>;
-  /** Both resolve when every owner has confirmed the change. */
-  disarm(request: requests.DisarmRequest, by: string): Answered<null>;
-  arm(request: requests.ArmRequest, by: string): Answered<null>;
-  confirmOff(nodes: readonly string[], by: string): Answered<answers.ConfirmOffAnswer>;
-  reboot(node: string, by: string): Answered<null>;
-  cancelReboot(node: string, by: string): Answered<null>;
-  cleanup(subject: CommandOf<'forget-failures'>['subject'], by: string): Answered<null>;
-  acceptData(request: requests.AcceptDataRequest, by: string): Answered<null>;
-  inherit(node: string, by: string): Answered<null>;
-  disks(): Answered<readonly answers.NodeDisks[]>;
-  tryEncryption(): Answered<readonly answers.EncryptionTrial[]>;
-  output(request: requests.OutputRequest): Answered<answers.OutputPiece>;
-  grow(request: requests.GrowRequest): Answered<answers.GrowAnswer>;
-  createMirror(request: requests.CreateMirrorRequest, by: string): Answered<answers.MirrorAnswer>;
-  replaceLeg(request: requests.ReplaceLegRequest, by: string): Answered<answers.MirrorAnswer>;
-  trustLeg(request: requests.TrustLegRequest, by: string): Answered<answers.TrustAnswer>;
-  growMirror(request: requests.GrowMirrorRequest, by: string): Answered<answers.MirrorGrowth>;
-  deleteMirror(request: requests.DeleteMirrorRequest, by: string): Answered<answers.DeletedMirror>;
-  verifyMirror(
-    request: requests.VerifyMirrorRequest,
+  readonly [Name in QuestionName]: (request: RequestOf<Name>) => Promise<AnswerOf<Name>>;
+} & {
+  readonly [Name in Exclude<OperationName, QuestionName>]: (
+    request: RequestOf<Name>,
     by: string,
-  ): Answered<answers.MirrorComparison>;
-  setRole(request: requests.RoleRequest, by: string): Answered<answers.RoleAnswer>;
-  setWitness(address: string | null, by: string): Answered<null>;
-  invite(request: requests.InviteRequest, by: string): Answered<answers.InviteAnswer>;
-  invitations(): Answered<readonly answers.InvitationStatus[]>;
-  revokeInvitation(peerId: string, by: string): Answered<null>;
-  /** The input of `holdfast cluster plan`. The client computes the plan, which would block the daemon's loop. */
-  snapshot(): Answered<ClusterSnapshot>;
-  apply(request: requests.ApplyRequest, by: string): Answered<answers.ApplyAnswer>;
-  rollback(request: requests.RollbackRequest, by: string): Answered<answers.ApplyAnswer>;
+  ) => Promise<AnswerOf<Name>>;
+} & {
   /** In the text format of Prometheus. */
   metrics(): Promise<string>;
   /** Returns the function that ends the subscription. */
-  subscribe(listener: (event: answers.ClusterEvent) => void): () => void;
+  subscribe(listener: (event: ClusterEvent) => void): () => void;
 };

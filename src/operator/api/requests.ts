@@ -1,4 +1,7 @@
-/** The queries and bodies that the operator interface accepts. The server checks each request with them. */
+/**
+ * The schemas of the queries and bodies that `operations.ts` names. The server checks each request with them.
+ * A name in the path, such as the group, is no part of them.
+ */
 
 import { z } from 'zod';
 import {
@@ -10,7 +13,6 @@ import {
 } from '../../cluster/command.ts';
 import { volumeDefinitionSchema } from '../../cluster/definition.ts';
 import { timeoutsSchema } from '../../cluster/timing.ts';
-import type { Wanted } from '../../cluster/wanted/wanted.ts';
 import { cursorSchema, growFields } from '../../mesh/question.ts';
 
 const HOUR_MS = 3_600_000;
@@ -19,123 +21,14 @@ const lifetime = z.int().max(7 * 24 * HOUR_MS);
 const flag = (meaning: string) => z.boolean().default(false).describe(meaning);
 
 export const name = z.string().min(1).max(64);
-
-export const statusQuery = z.strictObject({
-  current: z.enum(['true', 'false']).default('false').describe('true: ask a majority first'),
-});
-export const timelineQuery = z.strictObject({ group: name.optional() });
-
 const count = z.string().regex(/^[1-9][0-9]{0,3}$/, 'expected a number from 1 to 9999');
-export const historyQuery = z.strictObject({
-  limit: count.default('50').describe('the number of entries, counted from the newest'),
-  group: name.optional().describe('only entries about this group'),
-  volume: name.optional().describe('only entries about this volume'),
-  node: name.optional().describe('only entries about this node'),
-});
-
-export const moveBody = z.strictObject({
-  to: name.nullable().default(null).describe('null: the cluster chooses the node'),
-  locationPreferenceMs: lifetime
-    .min(0)
-    .default(8 * HOUR_MS)
-    .describe('how long the group prefers that node; 0: no preference'),
-});
-export type MoveRequest = z.infer<typeof moveBody> & { readonly group: string };
-
-export const acceptDataBody = z.strictObject({
-  resource: name.nullable().default(null).describe("null: the group's only service"),
-  empty: flag('let the service create empty data if it finds none'),
-  collation: name.optional().describe('accept only that this node sorts text differently'),
-});
-export type AcceptDataRequest = z.infer<typeof acceptDataBody> & { readonly group: string };
-
-export const outputBody = z.strictObject({
-  node: name,
-  resource: name,
-  cursor: cursorSchema.default('').describe('from the previous answer; empty: the newest output'),
-});
-export type OutputRequest = z.infer<typeof outputBody> & { readonly group: string };
-
-export const growBody = z.strictObject({
-  resource: name
-    .nullable()
-    .default(null)
-    .describe('grow only the layers below and above it; null: all'),
-  size: growFields.size.default(null).describe('of the logical volume; null: all free space'),
-  job: growFields.job.default(null).describe('from the previous answer; null: begin'),
-});
-export type GrowRequest = z.infer<typeof growBody> & { readonly group: string };
-
 const mirror = name.nullable().default(null).describe("null: the group's only mirror");
-type OfGroup<Body extends z.ZodType> = z.infer<Body> & { readonly group: string };
-
-export const createMirrorBody = z.strictObject({
-  resource: mirror,
-  source: name
-    .nullable()
-    .default(null)
-    .describe('the node whose leg is current first; null: the preferred one'),
-  oneLeg: flag('label only the disk of the source; `replace` adds the other one later'),
-  maintenance: flag('first put the group in maintenance up to the mirror, for formatting'),
-  dryRun: flag('only check the disks'),
-});
-export type CreateMirrorRequest = OfGroup<typeof createMirrorBody>;
-
-export const replaceLegBody = z.strictObject({
-  resource: mirror,
-  node: name,
-  device: z
-    .string()
-    .max(255)
-    .regex(/^\/dev\/[^\0\s]+$/, 'expected a path such as /dev/disk/by-id/…')
-    .nullable()
-    .default(null)
-    .describe('the new disk; null: the path in `legs`'),
-});
-export type ReplaceLegRequest = OfGroup<typeof replaceLegBody>;
-
-export const trustLegBody = z.strictObject({
-  resource: mirror,
-  node: name,
-  incomplete: flag('even if a copy to this leg has not ended'),
-  yes: flag('give up the writes that only the other leg has; without it, nothing is changed'),
-});
-export type TrustLegRequest = OfGroup<typeof trustLegBody>;
-
-export const growMirrorBody = z.strictObject({
-  resource: mirror,
-  yes: flag('commit the new size for the next start; without it, nothing is changed'),
-});
-export type GrowMirrorRequest = OfGroup<typeof growMirrorBody>;
-
-export const deleteMirrorBody = z.strictObject({
-  resource: mirror,
-  yes: flag('forget which legs are current; without it, nothing is changed'),
-});
-export type DeleteMirrorRequest = OfGroup<typeof deleteMirrorBody>;
-
-export const verifyMirrorBody = z.strictObject({
-  resource: mirror,
-  step: z
-    .enum(['begin', 'look', 'repair'])
-    .default('begin')
-    .describe('`look` asks for the progress; `repair` begins a full copy if the legs differ'),
-});
-export type VerifyMirrorRequest = OfGroup<typeof verifyMirrorBody>;
-
-export const roleBody = z.strictObject({
-  role: roleSchema,
-  force: flag('accept it even if no majority of the remaining voters is reachable'),
-});
-export type RoleRequest = z.infer<typeof roleBody> & { readonly node: string };
-
-export const witnessBody = z.strictObject({
-  address: z
-    .string()
-    .max(255)
-    .nullable()
-    .describe('disk:IDENTITY or HOST:PORT/KEY; null: no witness'),
-});
+/** The server checks the rest of each definition, after its size. */
+const definition = z.looseObject({ group: name }).describe('a GroupDefinition');
+const safety = {
+  dryRun: flag('only list the changes'),
+  yes: flag('allow changes that stop a running group'),
+};
 
 const modeSubject = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('node'), node: name }),
@@ -148,67 +41,156 @@ const modeSubject = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('cluster') }),
   z.strictObject({ kind: z.literal('resource'), group: name, resource: name }),
 ]);
-export const modeBody = z.strictObject({ subject: modeSubject, mode: modeSchema });
 export type ModeSubject = z.infer<typeof modeSubject>;
 
-export const disarmBody = z.strictObject({
-  forMs: z.int().min(10_000).max(LONGEST_EXTENSION_MS).describe('from ten seconds to twelve hours'),
-});
-export type DisarmRequest = z.infer<typeof disarmBody>;
-
-export const armBody = z.strictObject({
-  group: name
-    .nullable()
-    .default(null)
-    .describe('with `force`: vouches only for the owner of this group, and ends no disarm'),
-  force: flag('deprecated, use /v1/confirm-off: confirms that all unreachable owners are off'),
-});
-export type ArmRequest = z.infer<typeof armBody>;
-
-export const confirmOffBody = z.strictObject({
-  nodes: z.array(z.string().min(1).max(128)).min(1).max(64).describe('the machines that are off'),
-});
-
-export const resourceBody = z.strictObject({
-  resource: name,
-  verb: resourceVerbSchema.describe('a restart includes the resources that depend on this one'),
-});
-export type ResourceRequest = z.infer<typeof resourceBody> & { readonly group: string };
-
-export const inviteBody = z.strictObject({
-  node: name.nullable().default(null).describe('the name that the new node must have; null: any'),
-  replace: z.boolean().optional().describe('the new machine takes the place of the member `node`'),
-  role: invitationFields.role.default('voter'),
-  lifetimeMs: lifetime.min(1_000).default(HOUR_MS),
-});
-export type InviteRequest = z.infer<typeof inviteBody>;
-
-const safety = {
-  dryRun: flag('only list the changes'),
-  yes: flag('allow changes that stop a running group'),
+export const REQUESTS = {
+  Current: z.strictObject({
+    current: z
+      .enum(['true', 'false'])
+      .default('false')
+      .describe('true: ask a majority first')
+      .transform((text) => text === 'true'),
+  }),
+  Timelines: z.strictObject({ group: name.optional() }),
+  History: z.strictObject({
+    limit: count
+      .default('50')
+      .describe('the number of entries, counted from the newest')
+      .transform(Number),
+    group: name.optional().describe('only entries about this group'),
+    volume: name.optional().describe('only entries about this volume'),
+    node: name.optional().describe('only entries about this node'),
+  }),
+  Move: z.strictObject({
+    to: name.nullable().default(null).describe('null: the cluster chooses the node'),
+    locationPreferenceMs: lifetime
+      .min(0)
+      .default(8 * HOUR_MS)
+      .describe('how long the group prefers that node; 0: no preference'),
+  }),
+  AcceptData: z.strictObject({
+    resource: name.nullable().default(null).describe("null: the group's only service"),
+    empty: flag('let the service create empty data if it finds none'),
+    collation: name.optional().describe('accept only that this node sorts text differently'),
+  }),
+  Output: z.strictObject({
+    node: name,
+    resource: name,
+    cursor: cursorSchema.default('').describe('from the previous answer; empty: the newest output'),
+  }),
+  Grow: z.strictObject({
+    resource: name
+      .nullable()
+      .default(null)
+      .describe('grow only the layers below and above it; null: all'),
+    size: growFields.size.default(null).describe('of the logical volume; null: all free space'),
+    job: growFields.job.default(null).describe('from the previous answer; null: begin'),
+  }),
+  CreateMirror: z.strictObject({
+    resource: mirror,
+    source: name
+      .nullable()
+      .default(null)
+      .describe('the node whose leg is current first; null: the preferred one'),
+    oneLeg: flag('label only the disk of the source; `replace` adds the other one later'),
+    maintenance: flag('first put the group in maintenance up to the mirror, for formatting'),
+    dryRun: flag('only check the disks'),
+  }),
+  ReplaceLeg: z.strictObject({
+    resource: mirror,
+    node: name,
+    device: z
+      .string()
+      .max(255)
+      .regex(/^\/dev\/[^\0\s]+$/, 'expected a path such as /dev/disk/by-id/…')
+      .nullable()
+      .default(null)
+      .describe('the new disk; null: the path in `legs`'),
+  }),
+  TrustLeg: z.strictObject({
+    resource: mirror,
+    node: name,
+    incomplete: flag('even if a copy to this leg has not ended'),
+    yes: flag('give up the writes that only the other leg has; without it, nothing is changed'),
+  }),
+  GrowMirror: z.strictObject({
+    resource: mirror,
+    yes: flag('commit the new size for the next start; without it, nothing is changed'),
+  }),
+  DeleteMirror: z.strictObject({
+    resource: mirror,
+    yes: flag('forget which legs are current; without it, nothing is changed'),
+  }),
+  VerifyMirror: z.strictObject({
+    resource: mirror,
+    step: z
+      .enum(['begin', 'look', 'repair'])
+      .default('begin')
+      .describe('`look` asks for the progress; `repair` begins a full copy if the legs differ'),
+  }),
+  Role: z.strictObject({
+    role: roleSchema,
+    force: flag('accept it even if no majority of the remaining voters is reachable'),
+  }),
+  Witness: z.strictObject({
+    address: z
+      .string()
+      .max(255)
+      .nullable()
+      .describe('disk:IDENTITY or HOST:PORT/KEY; null: no witness'),
+  }),
+  Mode: z.strictObject({ subject: modeSubject, mode: modeSchema }),
+  Disarm: z.strictObject({
+    forMs: z
+      .int()
+      .min(10_000)
+      .max(LONGEST_EXTENSION_MS)
+      .describe('from ten seconds to twelve hours'),
+  }),
+  Arm: z.strictObject({
+    group: name
+      .nullable()
+      .default(null)
+      .describe('with `force`: vouches only for the owner of this group, and ends no disarm'),
+    force: flag('deprecated, use /v1/confirm-off: confirms that all unreachable owners are off'),
+  }),
+  ConfirmOff: z.strictObject({
+    nodes: z.array(z.string().min(1).max(128)).min(1).max(64).describe('the machines that are off'),
+  }),
+  ResourceOrder: z.strictObject({
+    resource: name,
+    verb: resourceVerbSchema.describe('a restart includes the resources that depend on this one'),
+  }),
+  Invite: z.strictObject({
+    node: name.nullable().default(null).describe('the name that the new node must have; null: any'),
+    replace: z
+      .boolean()
+      .optional()
+      .describe('the new machine takes the place of the member `node`'),
+    role: invitationFields.role.default('voter'),
+    lifetimeMs: lifetime.min(1_000).default(HOUR_MS),
+  }),
+  Apply: z.strictObject({
+    groups: z.array(definition).max(1_024).default([]),
+    volumes: z.array(volumeDefinitionSchema).max(64).optional(),
+    gone: z.array(name).default([]).describe('the groups and volumes to delete'),
+    capacities: z.record(name, z.record(name, z.number().min(0))).default({}),
+    timeouts: timeoutsSchema.optional(),
+    interconnects: z.array(name).max(64).optional().describe('the whole list'),
+    addresses: z
+      .record(name, z.record(name, z.string()))
+      .optional()
+      .describe('`host:port` by node and interconnect'),
+    prune: flag('delete all groups that are not named; also volumes, if `volumes` is there'),
+    cutOff: z
+      .boolean()
+      .optional()
+      .describe("allow a change of a member's last working interconnect"),
+    ...safety,
+  }),
+  Rollback: z.strictObject({
+    revision: z.int().min(1).nullable().default(null).describe('null: the previous revision'),
+    ...safety,
+  }),
 };
-/** The route checks the rest of each definition, after its size. */
-const definition = z.looseObject({ group: name }).describe('a GroupDefinition');
-
-export const applyBody = z.strictObject({
-  groups: z.array(definition).max(1_024).default([]),
-  volumes: z.array(volumeDefinitionSchema).max(64).optional(),
-  gone: z.array(name).default([]).describe('the groups and volumes to delete'),
-  capacities: z.record(name, z.record(name, z.number().min(0))).default({}),
-  timeouts: timeoutsSchema.optional(),
-  interconnects: z.array(name).max(64).optional().describe('the whole list'),
-  addresses: z
-    .record(name, z.record(name, z.string()))
-    .optional()
-    .describe('`host:port` by node and interconnect'),
-  prune: flag('delete all groups that are not named; also volumes, if `volumes` is there'),
-  cutOff: z.boolean().optional().describe("allow a change of a member's last working interconnect"),
-  ...safety,
-});
-export type ApplyRequest = Wanted & Omit<z.infer<typeof applyBody>, keyof Wanted>;
-
-export const rollbackBody = z.strictObject({
-  revision: z.int().min(1).nullable().default(null).describe('null: the previous revision'),
-  ...safety,
-});
-export type RollbackRequest = z.infer<typeof rollbackBody> & { readonly group: string };
+export type RequestName = keyof typeof REQUESTS;

@@ -37,17 +37,12 @@ import { geometryOf, type LegFormat, usableBytes } from '../../mirror/geometry.t
 import { type Label, labelOf, whyOtherLeg } from '../../mirror/label.ts';
 import { refusalOfLabel, whyUnfit } from '../../mirror/labelling.ts';
 import type {
-  CreateMirrorRequest,
   DeletedMirror,
-  DeleteMirrorRequest,
-  GrowMirrorRequest,
   MirrorAnswer,
   MirrorComparison,
   MirrorGrowth,
-  ReplaceLegRequest,
+  RequestOf,
   TrustAnswer,
-  TrustLegRequest,
-  VerifyMirrorRequest,
 } from '../api/operator.ts';
 
 /** Each call rejects with a HoldfastError if it is refused. */
@@ -86,7 +81,7 @@ export class MirrorCommands {
     this.#cluster = cluster;
   }
 
-  async create(request: CreateMirrorRequest, by: string): Promise<MirrorAnswer> {
+  async create(request: RequestOf<'createMirror'>, by: string): Promise<MirrorAnswer> {
     const subject = await this.#find(request);
     const { state, name, devices } = subject;
     if (subject.mirror !== null)
@@ -132,7 +127,7 @@ export class MirrorCommands {
     return answerOf(name, devices, node, sizes);
   }
 
-  async replace(request: ReplaceLegRequest, by: string): Promise<MirrorAnswer> {
+  async replace(request: RequestOf<'replaceLeg'>, by: string): Promise<MirrorAnswer> {
     const subject = await this.#find(request);
     const { state, group, name } = subject;
     const mirror = createdMirror(subject);
@@ -169,7 +164,7 @@ export class MirrorCommands {
     return answerOf(name, devices, kept.node, mirror);
   }
 
-  async trust(request: TrustLegRequest, by: string): Promise<TrustAnswer> {
+  async trust(request: RequestOf<'trustLeg'>, by: string): Promise<TrustAnswer> {
     const subject = await this.#find(request);
     const { state, name, devices } = subject;
     const place = placeOf(subject, request.node);
@@ -213,7 +208,7 @@ export class MirrorCommands {
   }
 
   /** It does not fail for a mirror that cannot grow, because the layers above it may still have free space. */
-  async grow(request: GrowMirrorRequest, by: string): Promise<MirrorGrowth> {
+  async grow(request: RequestOf<'growMirror'>, by: string): Promise<MirrorGrowth> {
     const subject = await this.#find(request);
     const { state, name, devices } = subject;
     const mirror = createdMirror(subject);
@@ -241,7 +236,7 @@ export class MirrorCommands {
   }
 
   /** It reads no disk, because both may be lost. */
-  async delete(request: DeleteMirrorRequest, by: string): Promise<DeletedMirror> {
+  async delete(request: RequestOf<'deleteMirror'>, by: string): Promise<DeletedMirror> {
     const subject = await this.#find(request);
     const { state, group, name } = subject;
     const mirror = createdMirror(subject);
@@ -255,7 +250,7 @@ export class MirrorCommands {
     return { resource: name.resource, current: [...currentLegs(mirror)] };
   }
 
-  async verify(request: VerifyMirrorRequest, by: string): Promise<MirrorComparison> {
+  async verify(request: RequestOf<'verifyMirror'>, by: string): Promise<MirrorComparison> {
     const subject = await this.#find(request);
     const { name } = subject;
     const mirror = createdMirror(subject);
@@ -288,35 +283,6 @@ export class MirrorCommands {
     return { resource: name.resource, source: node, dataBytes, regionBytes, isDone, ...found };
   }
 
-  /**
-   * Refuses a definition in which the owner would not find its leg. Without its name in `legs`, the owner would give
-   * the mirror up at once. With a wrong path, it would run on, and fail at its next start.
-   *
-   * @throws HoldfastError GROUP_OWNED, MIRROR_WRONG_DISK, and those of reading the disk
-   */
-  async checkOwnersLegs(state: ClusterState, { group: name, resources }: GroupDefinition) {
-    const group = groupOf(state, name);
-    if (group?.owner == null) return;
-    const node = group.owner;
-    for (const resource of resources.filter(isMirror)) {
-      const mirrorName = { group: name, resource: resource.name };
-      const mirror = mirrorOf(state, mirrorName);
-      const expected = mirror && labelOf(state.clusterId ?? '', mirror, node);
-      const before = group.definition.resources.find((each) => each.name === resource.name);
-      const device = legDevices(resource).get(node);
-      if (!expected || !before || device === legDevices(before).get(node)) continue;
-      if (device === undefined) {
-        const detail = `${name} runs on the leg of ${node}, which \`legs\` no longer names; move or stop it first`;
-        throw new HoldfastError('GROUP_OWNED', { detail });
-      }
-      const place = { node, device };
-      const { label } = await this.#read({ state, name: mirrorName }, place);
-      const why = whyOtherLeg(label, expected);
-      if (why !== null)
-        throw new HoldfastError('MIRROR_WRONG_DISK', { detail: `${textOf(place)} ${why}` });
-    }
-  }
-
   async #find(request: { readonly group: string; readonly resource: string | null }) {
     const state = await this.#cluster.currentState();
     const group = groupOf(state, request.group);
@@ -342,15 +308,8 @@ export class MirrorCommands {
     return { cluster: clusterId ?? '', mirror: id, node, leg, ...format };
   }
 
-  async #read(
-    { state, name }: Pick<Subject, 'state' | 'name'>,
-    { node, device }: Place,
-  ): Promise<Disk> {
-    if (memberOf(state, node) === null) throw new HoldfastError('UNKNOWN_NODE', { node });
-    const question = { kind: 'mirror-disk', ...name, device } as const;
-    const { disk, problem } = await this.#cluster.ask(node, question);
-    if (problem !== null) throw errorOf(problem, node);
-    return assertDefined(disk, 'the disk of a reply without a problem');
+  #read(subject: Subject, place: Place): Promise<Disk> {
+    return readDisk(this.#cluster, subject, place);
   }
 
   async #label({ name }: Subject, { node, device }: Place, label: Label): Promise<void> {
@@ -393,6 +352,39 @@ export class MirrorCommands {
   }
 }
 
+/**
+ * Refuses a definition in which the owner would not find its leg. Without its name in `legs`, the owner would give
+ * the mirror up at once. With a wrong path, it would run on, and fail at its next start.
+ *
+ * @throws HoldfastError GROUP_OWNED, MIRROR_WRONG_DISK, and those of reading the disk
+ */
+export async function checkOwnersLegs(
+  cluster: Pick<MirrorCluster, 'ask'>,
+  state: ClusterState,
+  { group: name, resources }: GroupDefinition,
+) {
+  const group = groupOf(state, name);
+  if (group?.owner == null) return;
+  const node = group.owner;
+  for (const resource of resources.filter(isMirror)) {
+    const mirrorName = { group: name, resource: resource.name };
+    const mirror = mirrorOf(state, mirrorName);
+    const expected = mirror && labelOf(state.clusterId ?? '', mirror, node);
+    const before = group.definition.resources.find((each) => each.name === resource.name);
+    const device = legDevices(resource).get(node);
+    if (!expected || !before || device === legDevices(before).get(node)) continue;
+    if (device === undefined) {
+      const detail = `${name} runs on the leg of ${node}, which \`legs\` no longer names; move or stop it first`;
+      throw new HoldfastError('GROUP_OWNED', { detail });
+    }
+    const place = { node, device };
+    const { label } = await readDisk(cluster, { state, name: mirrorName }, place);
+    const why = whyOtherLeg(label, expected);
+    if (why !== null)
+      throw new HoldfastError('MIRROR_WRONG_DISK', { detail: `${textOf(place)} ${why}` });
+  }
+}
+
 /** @throws {HoldfastError} RESOURCE_MISCONFIGURED if a mirror prefers an interconnect that is not among these */
 export function checkInterconnects(
   { group, resources }: GroupDefinition,
@@ -404,6 +396,18 @@ export function checkInterconnects(
     const detail = `${group}/${resource.name} prefers ${interconnect}, but the interconnects are ${known.join(', ')}`;
     throw new HoldfastError('RESOURCE_MISCONFIGURED', { detail });
   }
+}
+
+async function readDisk(
+  cluster: Pick<MirrorCluster, 'ask'>,
+  { state, name }: Pick<Subject, 'state' | 'name'>,
+  { node, device }: Place,
+): Promise<Disk> {
+  if (memberOf(state, node) === null) throw new HoldfastError('UNKNOWN_NODE', { node });
+  const question = { kind: 'mirror-disk', ...name, device } as const;
+  const { disk, problem } = await cluster.ask(node, question);
+  if (problem !== null) throw errorOf(problem, node);
+  return assertDefined(disk, 'the disk of a reply without a problem');
 }
 
 function textOf({ node, device }: Place): string {

@@ -15,6 +15,7 @@ import { containersOf } from '../../cluster/stranded-data.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
+import { isHeard } from '../context.ts';
 
 export type NextStart = {
   /** The running services and containers that would stop. Default: all. */
@@ -92,9 +93,4 @@ function standbysOf(runtime: Runtime, definition: GroupDefinition, owner: NodeId
     .filter(
       (node) => node !== owner && allowsNode(policyOf(definition), node) && isHeard(runtime, node),
     );
-}
-
-export function isHeard({ driver, world }: Runtime, node: NodeId): boolean {
-  const seen = driver.detection.view(world.clock.now(), []).nodes[node];
-  return seen?.state !== 'dead' || seen.heardByOthers;
 }

@@ -1,8 +1,9 @@
-/** Generates the OpenAPI 3.1 document from the list of routes and the schemas of `operator/api/`. */
+/** Generates the OpenAPI 3.1 document from the table of operations and the schemas of `operator/api/`. */
 import { z } from 'zod';
 import { mapValues } from '../../lib/map.ts';
+import { PLAIN_PATHS, type Route } from '../api/operations.ts';
 import { SCHEMAS } from '../api/schemas.ts';
-import { ROUTES, type Route } from './routes.ts';
+import { ROUTES, schemasOf } from './routes.ts';
 
 const reference = (name: string) => ({ $ref: `#/components/schemas/${name}` });
 
@@ -11,16 +12,18 @@ export function openApiDocument(version: string): object {
   for (const route of ROUTES) {
     paths[route.path] = { ...paths[route.path], [route.method.toLowerCase()]: operation(route) };
   }
-  paths['/v1/events'] = { get: events() };
-  paths['/metrics'] = { get: answers('The metrics, for Prometheus', 'text/plain') };
-  paths['/v1/openapi.json'] = { get: answers('This document', 'application/json') };
+  paths[PLAIN_PATHS.events] = { get: events() };
+  paths[PLAIN_PATHS.metrics] = { get: answers('The metrics, for Prometheus', 'text/plain') };
+  paths[PLAIN_PATHS.openApi] = { get: answers('This document', 'application/json') };
   const schemas = mapValues<z.ZodType, object>(SCHEMAS, jsonSchema);
   const info = { title: 'Holdfast operator socket', version };
   return { openapi: '3.1.0', info, paths, components: { schemas } };
 }
 
-function operation({ path, summary, data: name, query, body }: Route): object {
-  const inPath = path.match(/(?<=\{)\w+/g) ?? [];
+function operation(route: Route): object {
+  const { placeholder, summary, data: name } = route;
+  const { query, body } = schemasOf(route);
+  const inPath = placeholder === null ? [] : [placeholder];
   const inQuery = Object.entries((query && jsonSchema(query).properties) ?? {});
   const parameters = [
     ...inPath.map((name) => ({ name, in: 'path', required: true, schema: { type: 'string' } })),

@@ -17,8 +17,8 @@ import { monotonicClock as clock } from '../../linux/clock.ts';
 import { withDeadline } from '../../linux/deadline.ts';
 import { type PeerCredentials, peerCredentials } from '../../linux/host/peer-credentials.ts';
 import { Turns } from '../../linux/turns.ts';
+import { PLAIN_PATHS } from '../api/operations.ts';
 import type { Daemon } from '../api/operator.ts';
-import { name as nameSchema } from '../api/requests.ts';
 import { EXPOSITION_TYPE } from '../metrics/metrics.ts';
 import { type Access, type AccessRules, accessOf, OPEN, socketRights } from './access.ts';
 import { authorOf } from './author.ts';
@@ -26,7 +26,7 @@ import { writerFor } from './disclosure.ts';
 import { EventStream } from './event-stream.ts';
 import { badRequest, readBody, send, sendProblem } from './http.ts';
 import { pace, socketOf } from './paced-connection.ts';
-import { ROUTES } from './routes.ts';
+import { callDaemon, findRoute } from './routes.ts';
 import { listenOn } from './socket.ts';
 
 export type OperatorServerOptions = {
@@ -55,12 +55,6 @@ export const MAX_CONNECTIONS: Readonly<Record<Access, number>> = {
 /** A client has five seconds to send its request. */
 const LIMITS = { requestTimeout: 5_000, headersTimeout: 5_000, connectionsCheckingInterval: 1_000 };
 const JSON_TYPE = 'application/json; charset=utf-8';
-
-/** The server answers these itself, because their answers have no envelope. */
-const OWN_PATHS = ['/v1/events', '/metrics', '/v1/openapi.json'];
-const PATTERNS = ROUTES.map((route) => {
-  return { route, pattern: new RegExp(`^${route.path.replace(/\{\w+\}/, '([^/]+)')}$`) };
-});
 
 /** The credentials of a connection cannot change, so the kernel is asked once. */
 type Client = {
@@ -146,21 +140,21 @@ export class OperatorServer {
     const write = writerFor(access);
     const [path = '', search = ''] = url.split(/\?(.*)/s);
     switch (`${method} ${path}`) {
-      case 'GET /v1/events':
+      case `GET ${PLAIN_PATHS.events}`:
         return this.#watch(response, access, headers['last-event-id']?.toString());
-      case 'GET /metrics':
+      case `GET ${PLAIN_PATHS.metrics}`:
         return send(response, EXPOSITION_TYPE, await this.#limited(daemon.metrics()));
-      case 'GET /v1/openapi.json': {
+      case `GET ${PLAIN_PATHS.openApi}`: {
         // Most daemons are never asked for it, and save the memory of its schemas.
         const { openApiDocument } = await import('./openapi.ts');
         this.#document ??= JSON.stringify(openApiDocument(version));
         return send(response, JSON_TYPE, this.#document);
       }
     }
-    const { route, name } = findRoute(method, path, response);
-    const body = method === 'POST' ? await readBody(request, route.maxBodyBytes) : undefined;
-    const asked = { name, query: querystring.parse(search), body, by: authorOf(headers, peer.uid) };
-    send(response, JSON_TYPE, write(await this.#limited(route.run(daemon, asked))));
+    const found = findRoute(method, path, response);
+    const body = method === 'POST' ? await readBody(request, found.route.maxBodyBytes) : undefined;
+    const asked = { query: querystring.parse(search), body, by: authorOf(headers, peer.uid) };
+    send(response, JSON_TYPE, write(await this.#limited(callDaemon(daemon, found, asked))));
   }
 
   #watch(response: ServerResponse, access: Access, lastEventId: string | undefined): void {
@@ -200,26 +194,6 @@ export class OperatorServer {
     const problem = known ? error : new HoldfastError('INTERNAL', { detail: messageOf(error) });
     if (response.headersSent) response.destroy();
     else sendProblem(response, problem);
-  }
-}
-
-/** @throws {HoldfastError} UNKNOWN_ROUTE, BAD_REQUEST, or METHOD_NOT_ALLOWED after setting `Allow` */
-function findRoute(method: string, path: string, response: ServerResponse) {
-  const matches = PATTERNS.filter(({ pattern }) => pattern.test(path));
-  const found = matches.find(({ route }) => route.method === method);
-  if (found !== undefined)
-    return { route: found.route, name: nameOf(found.pattern.exec(path)?.[1]) };
-  const allowed = OWN_PATHS.includes(path) ? ['GET'] : matches.map(({ route }) => route.method);
-  if (allowed.length === 0) throw new HoldfastError('UNKNOWN_ROUTE', { method, path });
-  response.setHeader('allow', allowed.join(', '));
-  throw new HoldfastError('METHOD_NOT_ALLOWED', { method, path });
-}
-
-function nameOf(segment: string | undefined): string {
-  try {
-    return segment === undefined ? '' : nameSchema.parse(decodeURIComponent(segment));
-  } catch {
-    throw badRequest('path', 'a percent-encoded name of at most 64 characters');
   }
 }
 

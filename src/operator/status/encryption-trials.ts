@@ -6,7 +6,7 @@ import type { Runtime } from '../../daemon/runtime.ts';
 import type { EncryptionTrial } from '../api/operator.ts';
 
 /** Mirrors and locks can both change to any interconnect. */
-export function tryEncryption({ driver, encryption }: Runtime): Promise<EncryptionTrial[]> {
+export function encryptionTrials({ driver, encryption }: Runtime): Promise<EncryptionTrial[]> {
   const { node: self, interconnects } = driver.config;
   const trials = encryptedPeers(driver.replica.state, self).flatMap((node) =>
     interconnects.flatMap((interconnect) => {

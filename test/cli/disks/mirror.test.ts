@@ -16,7 +16,8 @@ import {
 import { apply } from '../../../src/cli/groups/apply.ts';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import { currentLegs, legDevices } from '../../../src/cluster/mirror.ts';
-import * as requests from '../../../src/operator/api/requests.ts';
+import type { OperationName } from '../../../src/operator/api/operations.ts';
+import { REQUESTS } from '../../../src/operator/api/requests.ts';
 import { writerFor } from '../../../src/operator/server/disclosure.ts';
 import { group, mode } from '../../cluster/a-cluster.ts';
 import {
@@ -45,27 +46,30 @@ function aCommandLine(resources?: ResourceDefinition[], node = 'n1') {
     };
     return [{ ...shop, ...up, ...(resource && { upTo: { resource, isUp: true } }) }];
   };
-  const routes: Record<string, (body: object) => unknown> = {
+  const answers: Partial<Record<OperationName, (body: object) => unknown>> = {
     snapshot: () => ({ state: stage.state }),
     status: () => ({ groups: groups(), members: [] }),
     groups,
     members: () => [{ node: 'n1' }, { node: 'n2' }],
     apply: () => ({ changes: [] }),
-    start: () => stage.commit(mode({ kind: 'group', ...shop }, 'online')),
-    create: (body) => commands.create({ ...shop, ...requests.createMirrorBody.parse(body) }, 'ada'),
-    replace: (body) => commands.replace({ ...shop, ...requests.replaceLegBody.parse(body) }, 'ada'),
-    grow: (body) => commands.grow({ ...shop, ...requests.growMirrorBody.parse(body) }, 'ada'),
-    restart: () => ({ epoch: -1 }),
-    trust: (body) => commands.trust({ ...shop, ...requests.trustLegBody.parse(body) }, 'ada'),
-    delete: (body) => commands.delete({ ...shop, ...requests.deleteMirrorBody.parse(body) }, 'ada'),
-    verify: (body) => commands.verify({ ...shop, ...requests.verifyMirrorBody.parse(body) }, 'ada'),
+    startGroup: () => stage.commit(mode({ kind: 'group', ...shop }, 'online')),
+    createMirror: (body) =>
+      commands.create({ ...shop, ...REQUESTS.CreateMirror.parse(body) }, 'ada'),
+    replaceLeg: (body) => commands.replace({ ...shop, ...REQUESTS.ReplaceLeg.parse(body) }, 'ada'),
+    growMirror: (body) => commands.grow({ ...shop, ...REQUESTS.GrowMirror.parse(body) }, 'ada'),
+    restartGroup: () => ({ epoch: -1 }),
+    trustLeg: (body) => commands.trust({ ...shop, ...REQUESTS.TrustLeg.parse(body) }, 'ada'),
+    deleteMirror: (body) =>
+      commands.delete({ ...shop, ...REQUESTS.DeleteMirror.parse(body) }, 'ada'),
+    verifyMirror: (body) =>
+      commands.verify({ ...shop, ...REQUESTS.VerifyMirror.parse(body) }, 'ada'),
   };
-  const ask = async (path: string, body: object) => ({
+  const call = async (name: OperationName, { group: _, ...body }: { group?: string }) => ({
     answeredBy: node,
-    data: await routes[path.split('/').at(-1) ?? '']?.(body),
+    data: await answers[name]?.(body),
   });
   const { context: plain, printed, progress } = aContext(() => null);
-  const client = { get: ask, post: ask };
+  const client = { call };
   const notice = (line: string) => progress.push(line);
   const context = { ...plain, client, notice } as unknown as CommandContext;
   const machine = {

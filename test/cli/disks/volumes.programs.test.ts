@@ -9,7 +9,7 @@ import { restoredState } from '../../../src/cluster/restored.ts';
 import { SCHEMAS } from '../../../src/operator/api/schemas.ts';
 import { createMetrics } from '../../../src/operator/metrics/metrics.ts';
 import { notificationOf } from '../../../src/operator/notify/notification.ts';
-import { OperatorView } from '../../../src/operator/orders/operator-view.ts';
+import { createOperatorView, type OperatorView } from '../../../src/operator/operator-view.ts';
 import { createOperatorServer, type OperatorServer } from '../../../src/operator/server/server.ts';
 import { groupNamed } from '../../daemon/a-group.ts';
 import { VolumeCluster } from '../../daemon/volume/volume-cluster.ts';
@@ -102,7 +102,7 @@ beforeEach(async () => {
   cluster.start();
   await until(() => Object.keys(state().members).length === 3);
   const metrics = createMetrics({ processMetrics: false });
-  daemon = new OperatorView(cluster.machine('node1').runtime, {
+  daemon = createOperatorView(cluster.machine('node1').runtime, {
     metrics,
     version: '0',
     issueToken: async () => '',

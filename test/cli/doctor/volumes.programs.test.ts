@@ -102,7 +102,7 @@ it('`disk format` takes the names and the journals from the volume that names th
     volumes: { shared: firstVolumeState(aVolume({ nodes: ['a', 'b'] }), 1) },
   };
   const context = {
-    client: { get: async () => ({ data: { state } }) },
+    client: { call: async () => ({ data: { state } }) },
   } as unknown as CommandContext;
   expect(await volumeFormat(context, ['naa.6001'], {})).toEqual({
     cluster: founded.clusterId,

@@ -30,7 +30,7 @@ const starting: Change = { phase: 'taking-over', served: false, why: 'it recover
 
 /** The group differs from a served one until `untilMs`. */
 function wait(change: Change, untilMs = Infinity, goal: Goal = allSettles()) {
-  const { context, progress } = aContext((_path, nowMs) => ({
+  const { context, progress } = aContext((_name, nowMs) => ({
     ...QUORATE,
     groups: QUORATE.groups.map((group) => (nowMs < untilMs ? { ...group, ...change } : group)),
   }));
@@ -133,7 +133,7 @@ it.each<[string, Change, Goal]>([
 });
 
 it('an application that exits right after its start has not come up', async () => {
-  const { context } = aContext((_path, nowMs) => {
+  const { context } = aContext((_name, nowMs) => {
     const change = [starting, {}][Math.floor(nowMs / 1_000)] ?? down('GROUP_RESTS: it exited');
     return { ...QUORATE, groups: QUORATE.groups.map((group) => ({ ...group, ...change })) };
   });
@@ -146,7 +146,7 @@ async function failureBesideAnother(
   change: Change,
   goal = unlessRefused(['ledger'], groupsFollowFile(['ledger'])),
 ) {
-  const { context } = aContext((_path, nowMs) => ({
+  const { context } = aContext((_name, nowMs) => ({
     ...QUORATE,
     groups: QUORATE.groups.flatMap((group) => [
       { ...group, ...change },

@@ -4,7 +4,7 @@ import { diskList } from '../../../src/cli/disks/disk-list.ts';
 import { logs } from '../../../src/cli/inspect/logs.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
 import { HIDDEN } from '../../../src/lib/secrets.ts';
-import type { OutputRequest } from '../../../src/operator/api/operator.ts';
+import type { InputOf } from '../../../src/operator/api/operator.ts';
 import { QUORATE } from '../../operator/server/fake-daemon.ts';
 import { aContext } from '../a-context.ts';
 
@@ -12,17 +12,15 @@ const ownedBy = (owner: string | null) => QUORATE.groups.map((group) => ({ ...gr
 
 it('logs shows the last lines of the last owner, without control characters', async () => {
   const text = 'old\n\x1b[31mred\r\n\x1b]0;title\x07a\rb\u202e';
-  const { context, printed } = aContext((path) =>
-    path === '/v1/groups' ? ownedBy(null) : { text },
-  );
+  const { context, printed } = aContext((name) => (name === 'groups' ? ownedBy(null) : { text }));
   await logs(context, 'ledger', { lines: 2, resource: 'server' });
   expect(printed).toEqual(['node1 server | red', 'node1 server | a?b?']);
 });
 
 it('logs follows the group past a dead owner, until the group is deleted', async () => {
   const groups = ['node1', 'node2', 'node3'].map(ownedBy);
-  const { context, printed } = aContext((path, _nowMs, body: OutputRequest) => {
-    if (path === '/v1/groups') return groups.shift() ?? [];
+  const { context, printed } = aContext((name, _nowMs, body: InputOf<'output'>) => {
+    if (name === 'groups') return groups.shift() ?? [];
     if (body.node === 'node2') throw new HoldfastError('NODE_UNANSWERED');
     return { text: body.cursor ?? 'first', cursor: 'next' };
   });
@@ -56,7 +54,7 @@ it.each([
   ];
   const definition = { group: 'db', resources: [{ type: 'disk', parameters: { identity } }] };
   const state = { witness: 'disk:naa.2', groups: { db: { definition } } };
-  const { context, printed } = aContext((path) => (path === '/v1/disks' ? nodes : { state }));
+  const { context, printed } = aContext((name) => (name === 'disks' ? nodes : { state }));
   await diskList(context);
   expect(printed.slice(1).map((line) => line.split(/ {2,}/))).toEqual([
     ['naa.1', '1.0 GiB', '2, 1', used, 'a (sda sdb), b (sdc)'],

@@ -60,7 +60,7 @@ describe('an invitation', () => {
     const { code, stdout } = await ask('invite', '--revoke', INVITATION.peerId);
     expect({ code, stdout }).toMatchObject({ code: 0 });
     expect(here.daemon.asked).toEqual([
-      ['revokeInvitation', INVITATION.peerId, expect.any(String)],
+      ['revokeInvitation', { peer: INVITATION.peerId }, expect.any(String)],
     ]);
   });
 

@@ -5,7 +5,10 @@ import { BASE_LEVEL } from '../../../src/cluster/level.ts';
 import { currentLegs } from '../../../src/cluster/mirror.ts';
 import { labelOf } from '../../../src/mirror/label.ts';
 import type { Disk } from '../../../src/mirror/port.ts';
-import { checkInterconnects } from '../../../src/operator/orders/mirror-commands.ts';
+import {
+  checkInterconnects,
+  checkOwnersLegs,
+} from '../../../src/operator/orders/mirror-commands.ts';
 import { group } from '../../cluster/a-cluster.ts';
 import { BLANK, CREATE, GIB, MirrorStage, mirrorResource, SHOP } from '../status/a-mirror.ts';
 
@@ -278,7 +281,7 @@ describe('trust', () => {
 describe('a new definition of a running group', () => {
   const check = (stage: MirrorStage, ...legs: readonly string[]) => {
     const resources = [{ ...mirrorResource('mirror', ''), parameters: { legs } }];
-    return stage.commands.checkOwnersLegs(stage.state, { group: 'shop', resources, preferred: [] });
+    return checkOwnersLegs(stage.cluster, stage.state, { group: 'shop', resources, preferred: [] });
   };
 
   it.each([

@@ -15,9 +15,9 @@ import { listenForEvidence } from '../../../src/daemon/lease/io/evidence-listene
 import { parseAddress } from '../../../src/mesh/address.ts';
 import { MetricsServer } from '../../../src/operator/metrics/metrics-server.ts';
 import {
-  OperatorView,
+  createOperatorView,
   type OperatorViewOptions,
-} from '../../../src/operator/orders/operator-view.ts';
+} from '../../../src/operator/operator-view.ts';
 import { createOperatorServer, MAX_CONNECTIONS } from '../../../src/operator/server/server.ts';
 import { aDashboard } from '../../dashboard/a-dashboard.ts';
 import { silentLogger } from '../../linux/logger/silent-logger.ts';
@@ -171,7 +171,7 @@ describe('the operator socket', { timeout: LIMIT_MS }, () => {
     await cluster.clock.until(() => cluster.serving() !== null, 10_000);
     const { runtime } = cluster.machine('node1');
     vi.spyOn(runtime, 'confirmRead').mockResolvedValue(true);
-    const view = new OperatorView(runtime, {} as OperatorViewOptions);
+    const view = createOperatorView(runtime, {} as OperatorViewOptions);
     const { counted, count } = aCounter();
     const ask = () => view.status({ current: true }).then(count);
     await Promise.all(Array.from({ length: CONNECTIONS }, ask));

@@ -10,7 +10,7 @@ import { assertDefined } from '../../../src/lib/assert.ts';
 import { HIDDEN } from '../../../src/lib/secrets.ts';
 import type { Answer } from '../../../src/operator/api/operator.ts';
 import { createMetrics } from '../../../src/operator/metrics/metrics.ts';
-import { OperatorView } from '../../../src/operator/orders/operator-view.ts';
+import { createOperatorView } from '../../../src/operator/operator-view.ts';
 import { writerFor } from '../../../src/operator/server/disclosure.ts';
 import { ROUTES } from '../../../src/operator/server/routes.ts';
 import { createOperatorServer, type OperatorServer } from '../../../src/operator/server/server.ts';
@@ -78,7 +78,7 @@ beforeEach(async () => {
   const { driver, runtime } = cluster.machine('node1');
   const isServed = (): boolean => driver.replica.state.groups['g']?.phase === 'serving';
   expect(await clock.until(isServed, 20_000), cluster.story()).toBe(true);
-  const daemon = new OperatorView(runtime, {
+  const daemon = createOperatorView(runtime, {
     metrics: createMetrics({ build: { version: '1', node: 'node1', cluster: 'memory' } }),
     version: '1',
     issueToken: async () => '',

@@ -15,9 +15,13 @@ import type {
   GroupStatus,
   InvitationStatus,
   MemberStatus,
+  OperationName,
+  RequestOf,
   Timeline,
   VolumeStatus,
 } from '../../../src/operator/api/operator.ts';
+import * as derived from '../../../src/operator/status/derived-questions.ts';
+import { newestEntries } from '../../../src/operator/status/newest-entries.ts';
 import type { ClusterSnapshot } from '../../../src/operator/what-if/what-if.ts';
 import { serving } from '../../cluster/a-cluster.ts';
 import { alive, Leader, runs, TIMEOUTS } from '../../planner/a-plan.ts';
@@ -182,15 +186,15 @@ export class FakeDaemon implements Daemon {
     return this.#answer(withVerdict(this.clusterStatus));
   }
 
-  timelines(options: { readonly group: string | null }): Promise<Answer<readonly Timeline[]>> {
+  timelines(options: RequestOf<'timelines'>): Promise<Answer<readonly Timeline[]>> {
     this.asked.push(['timelines', options]);
     if (options.group === 'ghost') throw new HoldfastError('UNKNOWN_GROUP', { group: 'ghost' });
     return this.#answer([TIMELINE]);
   }
 
-  history(options: { readonly limit: number }): Promise<Answer<typeof HISTORY>> {
+  history(options: RequestOf<'history'>): Promise<Answer<typeof HISTORY>> {
     this.asked.push(['history', options]);
-    return this.#answer(HISTORY.slice(-options.limit));
+    return this.#answer(newestEntries(HISTORY, options));
   }
 
   async move(request: Parameters<Daemon['move']>[0], by: string): ReturnType<Daemon['move']> {
@@ -206,79 +210,35 @@ export class FakeDaemon implements Daemon {
     return await this.#answer({ group: request.group, from: 'node2', to: request.to });
   }
 
-  disarm(request: object, by: string): Promise<Answer<null>> {
-    this.asked.push(['disarm', request, by]);
-    return this.#answer(null);
-  }
+  readonly disarm = this.#order('disarm', null);
+  readonly arm = this.#order('arm', null);
+  readonly setWitness = this.#order('setWitness', null);
+  readonly startGroup = this.#order('startGroup', null);
+  readonly stopGroup = this.#order('stopGroup', null);
+  readonly deleteGroup = this.#order('deleteGroup', null);
+  readonly unmove = this.#order('unmove', null);
+  readonly reboot = this.#order('reboot', null);
+  readonly cancelReboot = this.#order('cancelReboot', null);
+  readonly cleanupGroup = this.#order('cleanupGroup', null);
+  readonly cleanupNode = this.#order('cleanupNode', null);
+  readonly acceptLateWrites = this.#order('acceptLateWrites', null);
+  readonly acceptData = this.#order('acceptData', null);
+  readonly inherit = this.#order('inherit', null);
+  readonly restartGroup = this.#order('restartGroup', { epoch: 1 });
+  readonly orderResource = this.#order('orderResource', { epoch: 1, id: 1 });
 
-  arm(request: object, by: string): Promise<Answer<null>> {
-    this.asked.push(['arm', request, by]);
-    return this.#answer(null);
-  }
+  readonly members: Daemon['members'] = (request) => derived.members(this, request);
+  readonly groups: Daemon['groups'] = (request) => derived.groups(this, request);
+  readonly volumes: Daemon['volumes'] = (request) => derived.volumes(this, request);
+  readonly latency: Daemon['latency'] = (request) => derived.latency(this, request);
+  readonly whyGroup: Daemon['whyGroup'] = (request) => derived.whyGroup(this, request);
+  readonly whyVolume: Daemon['whyVolume'] = (request) => derived.whyVolume(this, request);
+  readonly whyNode: Daemon['whyNode'] = (request) => derived.whyNode(this, request);
+  readonly whyTimeouts: Daemon['whyTimeouts'] = (request) => derived.whyTimeouts(this, request);
 
-  setWitness(address: string | null, by: string): Promise<Answer<null>> {
-    this.asked.push(['witness', address, by]);
-    return this.#answer(null);
-  }
-
-  startGroup(group: string, by: string): Promise<Answer<null>> {
-    this.asked.push(['startGroup', group, by]);
-    return this.#answer(null);
-  }
-
-  stopGroup(group: string, by: string): Promise<Answer<null>> {
-    this.asked.push(['stopGroup', group, by]);
-    return this.#answer(null);
-  }
-
-  restartGroup(group: string, by: string): ReturnType<Daemon['restartGroup']> {
-    this.asked.push(['restartGroup', group, by]);
-    return this.#answer({ epoch: 1 });
-  }
-
-  deleteGroup(group: string, by: string): Promise<Answer<null>> {
-    this.asked.push(['deleteGroup', group, by]);
-    return this.#answer(null);
-  }
-
-  confirmOff(nodes: readonly string[], by: string): ReturnType<Daemon['confirmOff']> {
-    this.asked.push(['confirmOff', nodes, by]);
-    return this.#answer({ leases: nodes, groups: [] });
-  }
-
-  unmove(group: string, by: string): Promise<Answer<null>> {
-    this.asked.push(['unmove', group, by]);
-    return this.#answer(null);
-  }
-
-  reboot(node: string, by: string): Promise<Answer<null>> {
-    this.asked.push(['reboot', node, by]);
-    return this.#answer(null);
-  }
-
-  cancelReboot(node: string, by: string): Promise<Answer<null>> {
-    this.asked.push(['cancelReboot', node, by]);
-    return this.#answer(null);
-  }
-
-  cleanup(subject: object, by: string): Promise<Answer<null>> {
-    this.asked.push(['cleanup', subject, by]);
-    return this.#answer(null);
-  }
-
-  orderResource(request: unknown, by: string) {
-    this.asked.push(['orderResource', request, by]);
-    return this.#answer({ epoch: 1, id: 1 });
-  }
-
-  acceptData(request: unknown, by: string): Promise<Answer<null>> {
-    this.asked.push(['acceptData', request, by]);
-    return this.#answer(null);
-  }
-
-  inherit(node: string, by: string): Promise<Answer<null>> {
-    this.asked.push(['inherit', node, by]);
-    return this.#answer(null);
+  confirmOff(request: RequestOf<'confirmOff'>, by: string): ReturnType<Daemon['confirmOff']> {
+    this.asked.push(['confirmOff', request, by]);
+    return this.#answer({ leases: request.nodes, groups: [] });
   }
 
   disks(): ReturnType<Daemon['disks']> {
@@ -347,8 +307,8 @@ export class FakeDaemon implements Daemon {
     return this.#answer({ changes: [], done: !request.dryRun });
   }
 
-  async setMode(...[subject, mode, by]: Parameters<Daemon['setMode']>): Promise<Answer<null>> {
-    this.asked.push(['setMode', subject, mode, by]);
+  async setMode(...[request, by]: Parameters<Daemon['setMode']>): Promise<Answer<null>> {
+    this.asked.push(['setMode', request, by]);
     if (this.refusal !== null) throw this.refusal;
     return await this.#answer(null);
   }
@@ -378,8 +338,11 @@ export class FakeDaemon implements Daemon {
     return this.#answer([INVITATION, { ...INVITATION, node: 'node5', usedBy: 'node5' }]);
   }
 
-  async revokeInvitation(peerId: string, by: string): Promise<Answer<null>> {
-    this.asked.push(['revokeInvitation', peerId, by]);
+  async revokeInvitation(
+    request: RequestOf<'revokeInvitation'>,
+    by: string,
+  ): Promise<Answer<null>> {
+    this.asked.push(['revokeInvitation', request, by]);
     if (this.refusal !== null) throw this.refusal;
     return await this.#answer(null);
   }
@@ -399,6 +362,14 @@ export class FakeDaemon implements Daemon {
 
   emit(event: ClusterEvent): void {
     for (const listener of this.#listeners) listener(event);
+  }
+
+  /** A method that only remembers its request. */
+  #order<T>(name: OperationName, data: T) {
+    return (request: object, by: string): Promise<Answer<T>> => {
+      this.asked.push([name, request, by]);
+      return this.#answer(data);
+    };
   }
 
   #answer<T>(data: T): Promise<Answer<T>> {

@@ -123,7 +123,7 @@ describe('answers', () => {
     const last = await ask(socketPath, 'GET', '/v1/history?limit=1');
     expect(last.json).toMatchObject({ data: [{ index: 1041 }] });
     expect(daemon.asked).toEqual([
-      ['timelines', { group: null }],
+      ['timelines', {}],
       ['timelines', { group: 'ledger' }],
       ['history', { limit: 50 }],
       ['history', { limit: 1 }],
@@ -154,7 +154,11 @@ describe('answers', () => {
         `operator (uid ${uid})`,
       ],
       ['setRole', { node: 'node1', role: 'leaving', force: false }, `operator (uid ${uid})`],
-      ['setMode', { kind: 'node', node: 'node1' }, 'standby', `operator (uid ${uid})`],
+      [
+        'setMode',
+        { subject: { kind: 'node', node: 'node1' }, mode: 'standby' },
+        `operator (uid ${uid})`,
+      ],
     ]);
   });
 

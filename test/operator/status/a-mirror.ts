@@ -47,6 +47,7 @@ export class MirrorStage {
   /** So many labels fail, because an export claims the disk. */
   claimedFor = 0;
   afterLabel = (): void => {};
+  readonly cluster: MirrorCluster;
   readonly commands: MirrorCommands;
   #ids = 0;
 
@@ -55,7 +56,7 @@ export class MirrorStage {
       for (const device of ['/dev/vdb', '/dev/vdc']) this.disks.set(`${node} ${device}`, BLANK);
     this.define({ group: 'shop', resources, preferred: ['n3', 'n2'] });
     this.changes.length = 0;
-    this.commands = new MirrorCommands({
+    this.cluster = {
       currentState: async () => this.state,
       ask: (async (node: string, question: Question) =>
         this.#answer(node, question)) as MirrorCluster['ask'],
@@ -63,7 +64,8 @@ export class MirrorStage {
       redefine: async (definition) => this.define(definition),
       randomId: () => `id${++this.#ids}`,
       pause: async () => {},
-    });
+    };
+    this.commands = new MirrorCommands(this.cluster);
   }
 
   get mirror() {

@@ -253,13 +253,12 @@ describe('a command', () => {
   /** The cluster shows `before` for a minute, and then has both legs. It moves the group when it can. */
   function cluster(before: ClusterStatus) {
     let isOrdered = false;
-    return aContext((path, nowMs, body?: { subject?: { node: string } }) => {
+    return aContext((name, nowMs, body?: { subject?: { node: string } }) => {
       const status = nowMs < 60_000 ? before : isOrdered ? MOVED : REDUNDANT;
-      if (path.endsWith('/move') && status === before) throw new HoldfastError('NODE_NOT_ELIGIBLE');
-      isOrdered ||= path.endsWith('/move') || body?.subject?.node === 'n1';
-      if (path.endsWith('/move')) return { group: 'web', from: 'n1', to: 'n2' };
-      if (path === '/v1/groups') return status.groups;
-      if (path === '/v1/groups/web') return status.groups[0];
+      if (name === 'move' && status === before) throw new HoldfastError('NODE_NOT_ELIGIBLE');
+      isOrdered ||= name === 'move' || body?.subject?.node === 'n1';
+      if (name === 'move') return { group: 'web', from: 'n1', to: 'n2' };
+      if (name === 'groups') return status.groups;
       return {
         ...status,
         members: status.members.map((member) => ({ ...member, mode: 'standby' })),

@@ -4,9 +4,9 @@ import { DEFAULT_TIMEOUTS } from '../../../src/cluster/timing.ts';
 import { report } from '../../../src/daemon/effects.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import {
-  OperatorView,
+  createOperatorView,
   type OperatorViewOptions,
-} from '../../../src/operator/orders/operator-view.ts';
+} from '../../../src/operator/operator-view.ts';
 import { OwnReboot } from '../../../src/operator/orders/own-reboot.ts';
 import { clusterStatus } from '../../../src/operator/status/status.ts';
 import { Cluster, INTERCONNECTS } from '../../tools/simulation/cluster.ts';
@@ -19,7 +19,7 @@ const status = () => clusterStatus(cluster.machine('node3').runtime, '1');
 const group = () => status().groups[0];
 const mirror = () => group()?.mirrors?.[0];
 const operator = () =>
-  new OperatorView(cluster.machine('node3').runtime, {} as OperatorViewOptions);
+  createOperatorView(cluster.machine('node3').runtime, {} as OperatorViewOptions);
 
 /** A status is too costly to build after each event. */
 async function until(holds: () => boolean): Promise<void> {
@@ -81,7 +81,7 @@ it('each machine of a rolling reboot goes down only while both legs are current'
   };
   for (const node of ['node1', 'node2']) {
     attend(node);
-    void operator().reboot(node, 'op');
+    void operator().reboot({ node }, 'op');
   }
   await until(() => states.length === 2);
   await healthy();

@@ -88,7 +88,7 @@ it('a disarmed owner that dies is reported, and only `member confirm-off NODE` r
   ask(other, { kind: 'arm', by: 'test' });
   await pass(1_000);
   expect(group().epoch).toBe(1);
-  const confirmed = operatorOn(other)?.confirmOff(['node1'], 'test');
+  const confirmed = operatorOn(other)?.confirmOff({ nodes: ['node1'] }, 'test');
   await expectFailoverWithin(500);
   expect((await confirmed)?.data).toEqual({ leases: ['node1'], groups: [] });
 });

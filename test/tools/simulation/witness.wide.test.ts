@@ -3,9 +3,9 @@
 import { describe, expect, it } from 'vitest';
 import { rebootWaitsFor } from '../../../src/operator/api/reboot-wait.ts';
 import {
-  OperatorView,
+  createOperatorView,
   type OperatorViewOptions,
-} from '../../../src/operator/orders/operator-view.ts';
+} from '../../../src/operator/operator-view.ts';
 import { strike as blow } from './directed.ts';
 import { expectGuaranteesKept } from './expect-promises.ts';
 import { ask, setRole } from './faults/operators.ts';
@@ -157,9 +157,9 @@ describe('two servers and a witness', () => {
 
   it('refuse a new witness that is silent or foreign, and take their own back', async () => {
     const { cluster, first, second, pass } = await twoServers();
-    const view = new OperatorView(daemonOf(second).runtime, {} as OperatorViewOptions);
+    const view = createOperatorView(daemonOf(second).runtime, {} as OperatorViewOptions);
     const use = async (address: string | null, withinMs = 200) => {
-      const code = view.setWitness(address, 'test').then(
+      const code = view.setWitness({ address }, 'test').then(
         () => 'accepted',
         (error) => error.code,
       );
@@ -183,7 +183,7 @@ describe('two servers and a witness', () => {
     expect(await use(WITNESS_ADDRESS, SETTLE_MS)).toBe('accepted');
     const problem = { detail: expect.stringContaining('node1') };
     expect(statusOf(second).witness).toMatchObject({ votes: false, problem });
-    expect((await view.snapshot()).data.isWitnessWell).toBe(false);
+    expect((await view.snapshot({})).data.isWitnessWell).toBe(false);
     cluster.witness.hiddenFrom = null;
     await pass();
     expect(statusOf(second).witness).toMatchObject({ votes: true, problem: null });

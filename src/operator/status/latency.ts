@@ -11,9 +11,11 @@ const LIMIT_MS = 1_000;
 const GOOD_FOR_MS = 1_000;
 
 /** Each measurement costs connections, so all clients of a daemon share it for a second. */
-const newest = new WeakMap<Daemon, { atMs: number; links: Promise<LatencyStatus[]> }>();
+const newest = new WeakMap<object, { atMs: number; links: Promise<LatencyStatus[]> }>();
 
-export async function latencies(daemon: Daemon): Promise<Answer<readonly LatencyStatus[]>> {
+export async function latencies(
+  daemon: Pick<Daemon, 'status'>,
+): Promise<Answer<readonly LatencyStatus[]>> {
   const status = await daemon.status({ current: false });
   let measured = newest.get(daemon);
   if (measured === undefined || performance.now() - measured.atMs > GOOD_FOR_MS) {

@@ -1,0 +1,61 @@
+/** The questions whose answers follow from the status, the history and the snapshot. They need no driver. */
+import { HISTORY_LIMIT } from '../../cluster/state.ts';
+import { HoldfastError } from '../../lib/error.ts';
+import type { AnswerOf, Daemon, QuestionName, RequestOf } from '../api/operator.ts';
+import { whyGroup as explainGroup, whyNode as explainNode } from '../explain/why.ts';
+import { whyTimeouts as explainTimeouts } from '../explain/why-timeouts.ts';
+import { whyVolume as explainVolume } from '../explain/why-volume.ts';
+import { latencies } from './latency.ts';
+
+type Source = Pick<Daemon, 'status' | 'history' | 'snapshot'>;
+type Derived<Name extends QuestionName> = (
+  source: Source,
+  request: RequestOf<Name>,
+) => Promise<AnswerOf<Name>>;
+
+export const members: Derived<'members'> = async (source, request) => {
+  const status = await source.status(request);
+  return { ...status, data: status.data.members };
+};
+
+export const groups: Derived<'groups'> = async (source, request) => {
+  const status = await source.status(request);
+  return { ...status, data: status.data.groups };
+};
+
+export const volumes: Derived<'volumes'> = async (source, request) => {
+  const status = await source.status(request);
+  return { ...status, data: status.data.volumes ?? [] };
+};
+
+export const latency: Derived<'latency'> = latencies;
+
+export const whyGroup: Derived<'whyGroup'> = (source, { group }) => why(source, 'group', group);
+
+export const whyVolume: Derived<'whyVolume'> = (source, { volume }) =>
+  why(source, 'volume', volume);
+
+export const whyNode: Derived<'whyNode'> = (source, { node }) => why(source, 'node', node);
+
+export const whyTimeouts: Derived<'whyTimeouts'> = async (source) => {
+  const { timing } = (await source.snapshot({})).data.state;
+  if (timing === null) throw new HoldfastError('NO_CLUSTER');
+  const history = await source.history({ limit: HISTORY_LIMIT });
+  return { ...history, data: explainTimeouts(timing, history.data) };
+};
+
+const SUBJECTS = {
+  group: { explain: explainGroup, unknown: 'UNKNOWN_GROUP' },
+  volume: { explain: explainVolume, unknown: 'UNKNOWN_VOLUME' },
+  node: { explain: explainNode, unknown: 'UNKNOWN_NODE' },
+} as const;
+
+async function why(source: Source, kind: keyof typeof SUBJECTS, name: string) {
+  const [status, history] = await Promise.all([
+    source.status({ current: false }),
+    source.history({ limit: HISTORY_LIMIT }),
+  ]);
+  const data = SUBJECTS[kind].explain(status.data, history.data, name);
+  if (data !== null) return { ...status, data };
+  throw new HoldfastError(SUBJECTS[kind].unknown, { [kind]: name });
+}

@@ -1,0 +1,15 @@
+/** Chooses the entries of the history that an operator asks for. */
+import type { HistoryEntry } from '../../cluster/state.ts';
+import type { RequestOf } from '../api/operator.ts';
+
+/** The last `limit` of the entries that match, oldest first. */
+export function newestEntries(
+  history: readonly HistoryEntry[],
+  { limit, group, volume, node }: RequestOf<'history'>,
+): readonly HistoryEntry[] {
+  return history
+    .filter((entry) => group === undefined || entry.group === group)
+    .filter((entry) => volume === undefined || entry.volume === volume)
+    .filter((entry) => node === undefined || entry.node === node || entry.from === node)
+    .slice(-limit);
+}

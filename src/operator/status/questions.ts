@@ -1,0 +1,69 @@
+/** The operations that change nothing. They read the driver directly, or ask other nodes. */
+import { policyOf } from '../../cluster/policy.ts';
+import { groupOf, memberOf } from '../../cluster/queries.ts';
+import { HoldfastError } from '../../lib/error.ts';
+import { overruns } from '../../planner/budget.ts';
+import { timelines as timelinesIn } from '../../planner/timeline.ts';
+import { answer, askNode, type Operation, READ_LIMIT_MS, stateOf, viewOf } from '../context.ts';
+import { outagesByEpoch } from '../explain/periods.ts';
+import { encryptionTrials } from './encryption-trials.ts';
+import { newestEntries } from './newest-entries.ts';
+import { clusterStatus } from './status.ts';
+import { witnessStatus } from './witness-status.ts';
+
+/** `current` waits for a ReadIndex round. The answer is `stale` if that round does not finish in time. */
+export const status: Operation<'status'> = async (
+  { runtime, version, confirmedReads },
+  { current },
+) => {
+  const isConfirmed = current && (await runtime.confirmRead(READ_LIMIT_MS));
+  if (current) await confirmedReads.take();
+  const data = clusterStatus(runtime, version);
+  return { ...answer(runtime, data), stale: current ? !isConfirmed : !data.quorate };
+};
+
+export const timelines: Operation<'timelines'> = async ({ runtime }, { group }) => {
+  const outages = outagesByEpoch(stateOf(runtime).history);
+  const all = timelinesIn(stateOf(runtime).history, { volumes: true }).map((timeline) => {
+    const definition = groupOf(stateOf(runtime), timeline.group)?.definition;
+    const budgets = definition === undefined ? {} : policyOf(definition).budgetsMs;
+    const outage = outages.get(timeline.epoch);
+    return { ...timeline, ...(outage && { outage }), overruns: overruns(timeline, budgets) };
+  });
+  return answer(runtime, group === undefined ? all : all.filter((entry) => entry.group === group));
+};
+
+export const history: Operation<'history'> = async ({ runtime }, request) =>
+  answer(runtime, newestEntries(stateOf(runtime).history, request));
+
+export const invitations: Operation<'invitations'> = async ({ runtime }) =>
+  answer(runtime, stateOf(runtime).invitations);
+
+/** The client computes the plan from it, because that would block the daemon's loop. */
+export const snapshot: Operation<'snapshot'> = async ({ runtime }) =>
+  answer(runtime, {
+    state: { ...stateOf(runtime), history: [] },
+    isWitnessWell: !witnessStatus(runtime.driver, viewOf(runtime))?.problem,
+    view: viewOf(runtime),
+    timeouts: runtime.driver.config.timeouts,
+    wallMs: runtime.world.wallMs(),
+  });
+
+export const disks: Operation<'disks'> = async ({ runtime }) => {
+  const all = runtime.driver.members.all.map(({ node }) =>
+    askNode(runtime, node, { kind: 'disks' }).then(
+      ({ disks }) => ({ node, disks, problem: null }),
+      ({ code }: HoldfastError) => ({ node, disks: [], problem: code }),
+    ),
+  );
+  return answer(runtime, await Promise.all(all));
+};
+
+export const tryEncryption: Operation<'tryEncryption'> = async ({ runtime }) =>
+  answer(runtime, await encryptionTrials(runtime));
+
+export const output: Operation<'output'> = async ({ runtime }, { node, ...place }) => {
+  if (memberOf(stateOf(runtime), node) === null) throw new HoldfastError('UNKNOWN_NODE', { node });
+  const { kind: _, ...piece } = await askNode(runtime, node, { kind: 'output', ...place });
+  return answer(runtime, piece);
+};
