@@ -1,0 +1,61 @@
+/** What one action says about a service: its place, its addresses and the record of its data. */
+import { withNeeds } from '../../cluster/dependencies.ts';
+import type { DataRecord } from '../../cluster/service-data.ts';
+import { assertDefined } from '../../lib/assert.ts';
+import { isWithin } from '../../linux/mounts.ts';
+import type { Action } from '../base-agent.ts';
+import { mountPointOf } from '../storage/below.ts';
+import { parseCidr } from '../values.ts';
+import type { serviceSchema } from './manifest.ts';
+
+export type ServiceAction = Action<typeof serviceSchema>;
+export type Resource = Omit<ServiceAction, 'signal'>;
+
+/** Null if there is none. The actions that get no records do not depend on them. */
+export function recordOf({ dataRecords, name }: Resource): DataRecord | null {
+  const expected = dataRecords?.expected(name);
+  return expected?.kind === 'recorded' ? expected.record : null;
+}
+
+export const candidateOf = ({ dataRecords, name, node }: Resource) => ({
+  node,
+  expected: dataRecords?.expected(name),
+});
+
+export const recordsOf = ({ dataRecords }: Resource) =>
+  assertDefined(dataRecords, 'the records of the data');
+
+/** The last resource that mounts the service's directory or a parent of it. Without one, the data are on a volume. */
+export function storageOf({ resources, parameters }: ServiceAction): string {
+  const mount = resources.findLast((resource) => {
+    const point = mountPointOf(resource);
+    return point && isWithin(parameters.directory, point);
+  });
+  return (mount ?? resources.find(({ type }) => type === 'volume'))?.name ?? 'FILESYSTEM';
+}
+
+export function placeOf({ group, name, needs, resources, parameters }: Resource) {
+  const needed = withNeeds(resources, needs);
+  const [addresses, ips] = [addressesOf(needed), ipsOf(needed)];
+  const endpoints = ips.map((ip) => `${ip.includes(':') ? `[${ip}]` : ip}:${parameters.port}`);
+  const run = `/run/holdfast.${group}/${name}`;
+  const cache = `/var/cache/holdfast.${group}/${name}`;
+  const { directory, port } = parameters;
+  return { directory, port, group, run, cache, addresses, ips, endpoints };
+}
+
+/** Whether the address is new to the group, or an edit of `needs` has made it new to this server. */
+export function isAdded(action: ServiceAction, ip: string): boolean {
+  const untried = action.resources.filter(({ name }) => action.newAddresses?.includes(name));
+  return ipsOf(untried).includes(ip) || recordOf(action)?.ips?.includes(ip) === false;
+}
+
+function addressesOf(resources: Resource['resources']): readonly string[] {
+  return resources
+    .filter(({ type }) => type === 'floating-ip')
+    .map((resource) => String(resource.parameters['address']));
+}
+
+function ipsOf(resources: Resource['resources']): readonly string[] {
+  return addressesOf(resources).flatMap((address) => parseCidr(address)?.address ?? []);
+}

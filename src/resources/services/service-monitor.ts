@@ -1,0 +1,112 @@
+/** Monitors a running server: first its probe, then its data and the time that its recovery would take. */
+import type { Clock } from '../../lib/clock.ts';
+import { OK, type Outcome } from '../agent.ts';
+import { keyOf } from '../base-agent.ts';
+import { FROZEN, outcomeOf } from '../outcome.ts';
+import type { ApplicationAgent } from '../programs/application/agent.ts';
+import { DEGRADED } from '../verdict.ts';
+import type { ServiceAction } from './action.ts';
+import { AuditPace } from './audit-pace.ts';
+import { Audits } from './audits.ts';
+import { withdrawRepairedFinding } from './data-directory.ts';
+import type { Installations } from './installations.ts';
+import { NodeChecks } from './node-checks.ts';
+import type { NodeFitness } from './node-fitness.ts';
+import type { Service, Site } from './port.ts';
+import { recoveryMs } from './recovery.ts';
+import { judgeShutdown } from './shutdown.ts';
+import type { Sites } from './sites.ts';
+
+/** The monitor waits for the check of the data until this share of its timeout is over. */
+const MONITOR_SHARE = 0.8;
+
+type Parts = {
+  readonly service: Service;
+  readonly clock: Clock;
+  readonly applications: ApplicationAgent;
+  readonly installations: Installations;
+  readonly sites: Sites;
+  readonly fitness: NodeFitness;
+};
+
+export class ServiceMonitor {
+  readonly #service: Service;
+  readonly #clock: Clock;
+  readonly #applications: ApplicationAgent;
+  readonly #installations: Installations;
+  readonly #sites: Sites;
+  readonly #fitness: NodeFitness;
+  readonly #nodeChecks: NodeChecks;
+  readonly #audits: Audits;
+  readonly #auditPace: AuditPace;
+
+  constructor(parts: Parts, log: (line: string) => void) {
+    this.#service = parts.service;
+    this.#clock = parts.clock;
+    this.#applications = parts.applications;
+    this.#installations = parts.installations;
+    this.#sites = parts.sites;
+    this.#fitness = parts.fitness;
+    this.#nodeChecks = new NodeChecks(parts.clock, log);
+    this.#auditPace = new AuditPace(this.#nodeChecks);
+    this.#audits = new Audits(parts.clock);
+  }
+
+  /** Trouble with the data of a running server is only a warning, because a restart would be refused. */
+  async check(action: ServiceAction): Promise<Outcome> {
+    const untilMs = this.#clock.now() + action.monitorTimeoutMs * MONITOR_SHARE;
+    // The probe needs the names of the client program and of its user.
+    await this.#installations.of(action.parameters).get();
+    const answer = await this.#applications.monitor(...this.#sites.asApplication(action));
+    const health = await judgeShutdown(answer, this.#service, this.#sites.of(action));
+    const isAnswering = health.status === 0 ? health !== FROZEN : DEGRADED.has(health.status);
+    if (!isAnswering) return health;
+    const finding = await this.#audits.finding(
+      keyOf(action),
+      async (signal) => ({
+        ...(await outcomeOf(() => this.#audit({ ...action, signal }))),
+        ...(await this.#estimateRecovery({ ...action, signal })),
+      }),
+      { timeoutMs: untilMs - this.#clock.now(), signal: action.signal },
+    );
+    if (finding.status === 0) return { ...finding, ...health };
+    const detail =
+      health.status === 0 ? finding.detail : `${finding.detail}; also: ${health.detail}`;
+    return { ...finding, status: 190, detail };
+  }
+
+  /** A new server starts, so the next check of its data is a whole one. */
+  forget(site: Site): void {
+    this.#nodeChecks.forget(site.run);
+    this.#auditPace.forget(site.run);
+  }
+
+  /** Ends a check of the data that is still running. */
+  end(action: ServiceAction): void {
+    this.#audits.end(keyOf(action));
+  }
+
+  async #audit(action: ServiceAction): Promise<Outcome> {
+    if ((await this.#installations.of(action.parameters).get()) === null) return OK;
+    const fit = await this.#fitness.judge(action);
+    const checked = await outcomeOf(async () => {
+      const options = this.#sites.dataOptions(action, await this.#sites.setupOutsideStart(action));
+      if (fit.status === 0) return await this.#auditPace.auditIfDue(options);
+      await withdrawRepairedFinding(options);
+      return OK;
+    });
+    return fit.status === 0 ? checked : fit;
+  }
+
+  /** A server that refuses the question only has no estimate, because the probe judges its health. */
+  async #estimateRecovery(action: ServiceAction): Promise<Pick<Outcome, 'recoveryMs'>> {
+    const query = await this.#service.pendingLogQuery?.(this.#sites.of(action));
+    if (query === undefined) return {};
+    const { status, detail: printed } = await outcomeOf(async () => {
+      const setup = await this.#sites.setupOutsideStart(action);
+      return { ...OK, detail: await setup.output(...query) };
+    });
+    const isNumber = status === 0 && /^\d{1,15}$/.test(printed);
+    return isNumber ? { recoveryMs: recoveryMs(action, Number(printed)) } : {};
+  }
+}
