@@ -1,0 +1,55 @@
+# Written by `holdfast init`: the first node of a cluster.
+#
+# Others come in with `holdfast invite` and `holdfast join`; members and groups are then in the log of
+# the cluster. config/three-nodes.yaml explains every key; `holdfast config check` finds what is wrong.
+
+cluster: stored-587d3328
+node: node1
+profile: safe
+interconnects:
+  - a
+  - b
+members:
+  - name: node1
+    number: 1
+    peer-id: 12D3KooWLmCo1Fnz1MSGYu6gVi6iRYACaZmAcgNpBM17j5EASrxV
+    addresses:
+      a: 127.77.200.1:17400
+      b: 127.78.200.1:17400
+notifications: [{ command: ["true"], least: critical }]
+groups:
+  - name: shop
+    uses:
+      memory: 2
+    failback: 02:00-04:00
+    resources:
+      - name: disk
+        type: disk
+        parameters:
+          identity: naa.600140500000000000000000000000a1
+      - name: data
+        type: filesystem
+        parameters:
+          disk: disk
+          directory: /srv/shop
+          type: ext4
+      - name: address
+        type: floating-ip
+        parameters:
+          device: public0
+          address: 192.0.2.10/24
+      - name: web
+        type: systemd
+        needs:
+          - data
+          - address
+        parameters:
+          unit: shop.service
+  - name: queue
+    resources:
+      - name: queue
+        type: module
+        parameters:
+          module: queue
+          parameters:
+            workers: 4

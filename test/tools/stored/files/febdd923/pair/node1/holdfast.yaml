@@ -1,0 +1,22 @@
+# Written by `holdfast init` for the first node of a cluster.
+#
+# Add nodes with `holdfast invite` and `holdfast join`. The cluster's log keeps members and groups.
+# After the first start, change timeouts, interconnects and addresses with `holdfast apply`.
+# /usr/share/holdfast/three-nodes.yaml explains every key. `holdfast config check` checks this file.
+
+cluster: pair-febdd923
+node: node1
+timeouts:
+  detection: 2s
+  lease: 6s
+interconnects:
+  - a
+  - b
+members:
+  - name: node1
+    number: 1
+    peer-id: 12D3KooWGVR586BSyi54W3w5YB2J4SM3SGEQhm3vSVGV6c5gNQhu
+    addresses:
+      a: 127.77.203.1:17400
+      b: 127.78.203.1:17400
+notifications: [{ command: ["true"], least: critical }]
