@@ -99,9 +99,8 @@ export function faultOfLeg(reading: LegReading, standing: Standing): MirrorProbl
   };
 }
 
-/** Below the feature level of generations, the log cannot record a rollback. */
 function noteRollback(state: LegState, problem: MirrorProblem, { lineage }: Standing): LegState {
-  if (problem.code !== 'MIRROR_LEG_ROLLED_BACK' || lineage === null) return state;
+  if (problem.code !== 'MIRROR_LEG_ROLLED_BACK') return state;
   return { ...state, rollback: { lineage, detail: problem.detail } };
 }
 
@@ -193,8 +192,7 @@ function isRollbackNews({ rollback }: LegState, standing: Standing): boolean {
 function hasUseForMark(state: LegState, situation: Situation): boolean {
   const { stack } = situation.facts;
   if (stack === null || isEnding(state, situation)) return false;
-  const canMark = stack.table !== 'alone' || situation.standing.lineage !== null;
-  return canMark && stack.writes !== state.lastMark?.writes;
+  return stack.writes !== state.lastMark?.writes;
 }
 
 /** A stall counts from the first look that sees a request, because this daemon may have been frozen before it. */

@@ -12,8 +12,7 @@ import type { Checkpoint, LegReading } from './port.ts';
  */
 export type Lane = 'link' | 'log' | 'table' | 'stack';
 
-/** Missing: the cluster uses no generations yet. */
-type Written = { readonly generation?: Generation };
+type Written = { readonly generation: Generation };
 type Mark = Written & { readonly pairing: number; readonly mark: number };
 
 export type MarkCommit =

@@ -142,8 +142,8 @@ function nextCommit(state: LegState, situation: Situation): Task | null {
   if (role.kind === 'joining')
     return { kind: 'commit-join', pairing: standing.pairings + 1, era, generation };
   if (purpose === 'take') {
-    const age = standing.lineage !== null && { generation };
-    return { kind: 'commit-alone', ...takeoverOf(reading, standing), ...age, detail: 'a takeover' };
+    const takeover = takeoverOf(reading, standing);
+    return { kind: 'commit-alone', ...takeover, generation, detail: 'a takeover' };
   }
   const detail = state.linkLoss ?? 'its export has ended';
   return { kind: 'commit-alone', forgetsMark: false, detail };
@@ -262,11 +262,10 @@ function nextMark(state: LegState, situation: Situation, stack: StackFacts): Tas
   const { standing, facts, now } = situation;
   const { lineage } = standing;
   if (lastMark === null || newMark !== null) return null;
-  const isUrgent = wantsMark || (lineage !== null && standing.generation?.lineage !== lineage);
+  const isUrgent = wantsMark || standing.generation?.lineage !== lineage;
   const hasNewWrites = stack.writes !== lastMark.writes;
   const isDue = isUrgent || (hasNewWrites && now >= lastMark.atMs + MARK_EVERY_MS);
-  if (stack.table === 'alone')
-    return isDue && lineage !== null ? { kind: 'write-generation', lineage } : null;
+  if (stack.table === 'alone') return isDue ? { kind: 'write-generation', lineage } : null;
   if (facts.link === null || !hasLiveLink(situation)) return null;
   const { pairing } = facts.link;
   if (stack.table === 'paired')

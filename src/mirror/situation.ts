@@ -1,7 +1,6 @@
 /** What one node knows about one mirror at one moment: the committed state, and what its kernel shows. */
 import type { ResourceDefinition } from '../cluster/definition.ts';
 import { encryptsMirror } from '../cluster/encryption.ts';
-import { GENERATION_LEVEL } from '../cluster/level.ts';
 import {
   type Differences,
   hasDisk,
@@ -21,7 +20,7 @@ import type { Epoch, Interconnect, Millis, NodeId } from '../lib/ids.ts';
 import { type Label, labelOf } from './label.ts';
 import type { Facts } from './port.ts';
 
-/** The committed state of a mirror, as one node sees it. `lineage` is null while the cluster uses no generations. */
+/** The committed state of a mirror, as one node sees it. */
 export type Standing = Differences &
   LeastAge & {
     /** The disk of this node, and its label. Null: the definition or the log gives this node no leg. */
@@ -94,7 +93,6 @@ export function standingOf(state: ClusterState, name: MirrorName, node: NodeId):
     pairing: mirror.pairing?.id ?? null,
     pairings: mirror.pairings,
     ...leastAgeOf(mirror),
-    ...(state.level < GENERATION_LEVEL && { lineage: null }),
     backlog: mirror.backlog,
     owner: owner === null ? 'none' : owner === node ? 'self' : 'other',
     epoch: group?.epoch ?? 0,
@@ -123,7 +121,7 @@ export function standingOfUnknown(node: NodeId): Standing {
     isPeerStale: false,
     pairing: null,
     pairings: 0,
-    lineage: null,
+    lineage: '',
     generation: null,
     mark: null,
     backlog: null,

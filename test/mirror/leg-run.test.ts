@@ -27,9 +27,8 @@ import {
   advance,
   alone,
   beginCopy,
-  created,
+  createdV2,
   defined,
-  degraded,
   degradedV2,
   disarm,
   forget,
@@ -38,7 +37,6 @@ import {
   join,
   paired,
   pairedV2,
-  rejoined,
   rejoinedV2,
   rollback,
   SHOP,
@@ -49,9 +47,13 @@ import {
 } from './mirrored-cluster.ts';
 
 const DETECTION_MS = 500;
+/** Later than any generation in the logs of these tests. */
+const NEXT = generationOf(2, 9);
 const CLOSED = { isOpen: false } as const;
 
-const moved = applyAll(paired, assign('shop', 1, 'n2'));
+const moved = applyAll(pairedV2, assign('shop', 1, 'n2'));
+/** The leg of n2 has joined in pairing 2, and the log has given up its old data. */
+const copyBegun = applyAll(rejoinedV2, beginCopy(2));
 const standing = (log: ClusterState, node: string) =>
   assertDefined(standingOf(log, SHOP, node), 'a standing');
 
@@ -142,16 +144,24 @@ function merged<T>(usual: T, before: T | null, change: Partial<T> | null | undef
   return change === undefined ? before : change && { ...(before ?? usual), ...change };
 }
 
+/** Ends the write of a generation on the only leg, and its commit. Returns what begins beside that commit. */
+function provesAge(leg: Leg): readonly string[] {
+  const wrote = { kind: 'wrote-generation', generation: NEXT } as const;
+  const [commit, ...others] = leg.ends('write-generation', {}, wrote);
+  expect([commit, leg.ends('commit-generation')]).toEqual(['commit-generation', []]);
+  return others;
+}
+
 /** n1 serves, and writes to both legs. */
 function owner(change: Change = {}): Leg {
-  const leg = new Leg('n1', paired, { stack: {}, link: {}, ...change });
+  const leg = new Leg('n1', pairedV2, { stack: {}, link: {}, ...change });
   expect(leg.look()).toEqual([]);
   return leg;
 }
 
 /** n1 serves alone, and has a link for pairing 2. */
 const connected = () =>
-  new Leg('n1', rejoined, { stack: { table: 'alone' }, link: { pairing: 2 } });
+  new Leg('n1', copyBegun, { stack: { table: 'alone' }, link: { pairing: 2 } });
 
 describe('the standing', () => {
   it('is null before the mirror is created', () => {
@@ -159,7 +169,7 @@ describe('the standing', () => {
   });
 
   it('shows the log as one node sees it', () => {
-    expect(standing(rejoined, 'n2')).toMatchObject({
+    expect(standing(rejoinedV2, 'n2')).toMatchObject({
       leg: { device: '/dev/n2-disk', label: { cluster: 'lab', leg: 'leg-n2' } },
       peer: 'n1',
       isCurrent: false,
@@ -172,10 +182,10 @@ describe('the standing', () => {
   });
 
   it('has a leg only if both the definition and the record name the node', () => {
-    const redefined = withLegsOn(paired, ['n1', 'n3']);
+    const redefined = withLegsOn(pairedV2, ['n1', 'n3']);
     expect(standing(redefined, 'n2').leg).toBeNull();
     expect(standing(redefined, 'n3').leg).toBeNull();
-    expect(standing({ ...paired, groups: {} }, 'n1')).toMatchObject({ leg: null, owner: 'none' });
+    expect(standing({ ...pairedV2, groups: {} }, 'n1')).toMatchObject({ leg: null, owner: 'none' });
   });
 });
 
@@ -193,8 +203,9 @@ describe('a takeover', () => {
     expect(leg.state.running.stack).toEqual({ kind: 'up', wipesMetadata: false });
     expect(leg.look({ stack: { table: 'alone', isOpen: false } })).toEqual([]);
     expect(leg.isServing).toBe(false);
-    expect(leg.ends('up')).toEqual(['ask']);
+    expect(leg.ends('up')).toEqual(['write-generation']);
     expect(leg.isServing).toBe(true);
+    expect(provesAge(leg)).toEqual(['ask']);
   });
 
   it('forgets the mark and wipes the metadata if they are damaged', () => {
@@ -211,12 +222,15 @@ describe('a takeover', () => {
     ['is older than the mark', { era: 4 }, 'MIRROR_LEG_ROLLED_BACK'],
     ['has no metadata', { era: null }, 'MIRROR_LEG_ROLLED_BACK'],
   ])('leaves the other leg current if the own disk %s', (_, reading, code) => {
-    const leg = new Leg('n2', moved, { demand: 'start' });
+    // Without a committed generation, only the era proves the age.
+    const log = applyAll(paired, upgrade, assign('shop', 1, 'n2'));
+    const leg = new Leg('n2', log, { demand: 'start' });
     leg.look();
     expect(leg.checks(reading)).toEqual([]);
     expect(leg.state.problem?.code).toBe(code);
     expect(leg.look({ afterMs: 199 })).toEqual([]);
-    expect(leg.look({ afterMs: 1 })).toEqual(['check-leg']);
+    const isOld = code === 'MIRROR_LEG_ROLLED_BACK';
+    expect(leg.look({ afterMs: 1 })).toEqual([isOld ? 'commit-forget' : 'check-leg']);
   });
 
   it('lets the other node try first if the own disk crawls, but only once', () => {
@@ -231,7 +245,7 @@ describe('a takeover', () => {
   it.each([
     ['the disk has only paused', 'n2', moved, 'heard', 8_999],
     ['the other node is not heard', 'n2', moved, 'dark', 9_000],
-    ['the other leg is stale', 'n1', degraded, 'heard', 9_000],
+    ['the other leg is stale', 'n1', degradedV2, 'heard', 9_000],
   ] as const)('goes on after a slow check if %s', (_, node, log, peer, tookMs) => {
     const leg = new Leg(node, log, { demand: 'start', peer });
     leg.look();
@@ -247,12 +261,12 @@ describe('a takeover', () => {
   });
 
   it('does not begin on a stale leg, or on a node that does not own the group', () => {
-    expect(new Leg('n2', degraded, { demand: 'start' }).look()).toEqual([]);
-    expect(new Leg('n2', paired, { demand: 'start' }).look()).toEqual([]);
+    expect(new Leg('n2', degradedV2, { demand: 'start' }).look()).toEqual([]);
+    expect(new Leg('n2', pairedV2, { demand: 'start' }).look()).toEqual([]);
   });
 
   it('first removes what an earlier daemon has left half built', () => {
-    const leg = new Leg('n1', degraded, { demand: 'start' });
+    const leg = new Leg('n1', degradedV2, { demand: 'start' });
     expect(leg.look({ stack: { table: 'alone', top: 'missing', isOpen: false } })).toEqual([
       'down',
     ]);
@@ -262,13 +276,13 @@ describe('a takeover', () => {
 
 describe('the only current leg of a group that is down', () => {
   it('gets a stack for the copy once the other node is heard', () => {
-    const leg = new Leg('n1', created);
+    const leg = new Leg('n1', createdV2);
     expect(leg.look({ peer: 'silent' })).toEqual([]);
     expect(leg.look({ peer: 'heard' })).toEqual(['check-leg']);
   });
 
   it('loses its stack when the copy has ended', () => {
-    const log = applyAll(created, join('n2', 1, null), synced('n1', 1, 2));
+    const log = applyAll(createdV2, join('n2', 1, null), synced('n1', 1, 2));
     expect(new Leg('n1', log, { stack: CLOSED, link: {} }).look()).toEqual(['down']);
   });
 
@@ -276,7 +290,7 @@ describe('the only current leg of a group that is down', () => {
     ['five seconds', { afterMs: 1 }],
     ['a start of the group', { demand: 'start' }],
   ] as const)('waits for %s if the stack cannot be built', (_, change) => {
-    const leg = new Leg('n1', created);
+    const leg = new Leg('n1', createdV2);
     leg.look();
     leg.checks();
     leg.ends('commit-alone');
@@ -291,8 +305,8 @@ describe('the owner hangs up', () => {
     ['its disk has failed a request', { stack: { hasOtherLegFailed: true } }],
     ['its machine does not answer', { peer: 'dark' }],
     ['the interconnect loses all packets', { link: { unansweredMs: DETECTION_MS } }],
-    ['the cluster is disarmed', { log: applyAll(paired, disarm) }],
-    ['its pairing has ended', { log: applyAll(paired, forget('n2')) }],
+    ['the cluster is disarmed', { log: applyAll(pairedV2, disarm) }],
+    ['its pairing has ended', { log: applyAll(pairedV2, forget('n2')) }],
     ['this node gives the mirror up', { log: moved }],
     ['this node gives the mirror up', { demand: 'end' }],
   ])('with the reason "%s"', (why, change) => {
@@ -333,9 +347,9 @@ describe('the owner hangs up', () => {
     expect(secondsUntilTooSlow(owner({ stallsGroup }), perSecond, idleMs)).toBe(seconds);
   });
 
-  const copying = { log: rejoined, stack: { table: 'copying', uncopiedBytes: 1 } } as const;
+  const copying = { log: copyBegun, stack: { table: 'copying', uncopiedBytes: 1 } } as const;
   const copier = () =>
-    owner({ ...copying, link: { pairing: standing(rejoined, 'n1').pairing ?? 0 } });
+    owner({ ...copying, link: { pairing: standing(copyBegun, 'n1').pairing ?? 0 } });
 
   it('not if a copy is sluggish while the group is stalled, because no move leads to a stale leg', () => {
     const leg = copier();
@@ -361,7 +375,8 @@ describe('the owner hangs up', () => {
       leg.state = { ...leg.state, unreadableCopies };
       expect(leg.look({ stack: { isSourceUnreadable: true } })).toEqual(['hang-up']);
       expect(leg.ends('hang-up', { link: CLOSED })).toEqual(['drop-leg']);
-      expect(leg.ends('drop-leg', { stack: { table: 'alone' } })).toEqual(['remove-link']);
+      expect(leg.ends('drop-leg', { stack: { table: 'alone' } })).toEqual(['write-generation']);
+      expect(provesAge(leg)).toEqual(['remove-link']);
       expect(leg.ends('remove-link', { link: null })).toEqual([]);
       expect(leg.look({ afterMs: waitMs - 1 })).toEqual([]);
       expect(leg.state.unreadableCopies).toBe(unreadableCopies + 1);
@@ -413,8 +428,9 @@ describe('the loss of the other leg', () => {
     expect(leg.state.running.log).toEqual({ kind: 'check-leg', writes: false });
     expect(leg.checks()).toEqual(['commit-alone']);
     expect(leg.state.running.log).toMatchObject({ detail: 'its machine does not answer' });
-    expect(leg.ends('commit-alone', { log: degraded })).toEqual(['drop-leg']);
-    expect(leg.ends('drop-leg', { stack: { table: 'alone' } })).toEqual(['remove-link']);
+    expect(leg.ends('commit-alone', { log: degradedV2 })).toEqual(['drop-leg']);
+    expect(leg.ends('drop-leg', { stack: { table: 'alone' } })).toEqual(['write-generation']);
+    expect(provesAge(leg)).toEqual(['remove-link']);
     expect(leg.ends('remove-link', { link: null })).toEqual([]);
     expect(leg.isServing).toBe(true);
     expect(leg.look({ peer: 'heard' })).toEqual(['ask']);
@@ -440,13 +456,13 @@ describe('the loss of the other leg', () => {
 
 describe('the end of a stack', () => {
   it('refuses all writes after the only leg has failed a flush', () => {
-    const leg = new Leg('n1', degraded, { stack: { table: 'alone', hasOwnLegFailed: true } });
+    const leg = new Leg('n1', degradedV2, { stack: { table: 'alone', hasOwnLegFailed: true } });
     expect(leg.look()).toEqual(['commit-forget', 'refuse']);
     expect(leg.isServing).toBe(false);
   });
 
   it('loads no table while the removal of a link could discard it', () => {
-    const leg = new Leg('n1', degraded, { stack: { table: 'alone' }, link: CLOSED });
+    const leg = new Leg('n1', degradedV2, { stack: { table: 'alone' }, link: CLOSED });
     expect(leg.look()).toEqual(['remove-link']);
     expect(leg.look({ stack: { hasOwnLegFailed: true } })).toEqual(['commit-forget']);
     expect(leg.ends('remove-link', { link: null })).toEqual(['refuse']);
@@ -489,22 +505,22 @@ describe('the end of a stack', () => {
     const leg = owner();
     expect(leg.look({ stack: { hasOwnLegFailed: true } })).toEqual(['hang-up', 'commit-forget']);
     expect(leg.ends('hang-up', { link: CLOSED })).toEqual(['refuse']);
-    expect(leg.ends('commit-forget', { log: applyAll(paired, forget('n1')) })).toEqual([]);
+    expect(leg.ends('commit-forget', { log: applyAll(pairedV2, forget('n1')) })).toEqual([]);
   });
 
   it.each([
     ['', [forget('n1')]],
     [', even if the other node has joined since', [forget('n1'), join('n2', 2, 5)]],
   ])('lets a failed write of the metadata through once the mark is forgotten%s', (_, commands) => {
-    const leg = new Leg('n1', degraded, { stack: { table: 'alone', guard: 'holding' } });
+    const leg = new Leg('n1', degradedV2, { stack: { table: 'alone', guard: 'holding' } });
     expect(leg.look()).toEqual(['commit-forget']);
-    expect(leg.ends('commit-forget', { log: applyAll(degraded, ...commands) })).toEqual([
+    expect(leg.ends('commit-forget', { log: applyAll(degradedV2, ...commands) })).toEqual([
       'unguard',
     ]);
   });
 
   it('follows a failed read of the own leg, unless the group has the device open', () => {
-    const leg = new Leg('n1', degraded, { stack: { table: 'alone' }, peer: 'silent' });
+    const leg = new Leg('n1', degradedV2, { stack: { table: 'alone' }, peer: 'silent' });
     const failedRead = { kind: 'unusable', code: 'MIRROR_LEG_UNREADABLE', detail: '' } as const;
     expect(leg.receive(failedRead)).toEqual([]);
     expect(leg.isServing).toBe(true);
@@ -514,25 +530,26 @@ describe('the end of a stack', () => {
   it('drops a mark that is not committed yet', () => {
     const leg = connected();
     leg.look({ stack: { table: 'paired' } });
-    expect(leg.ends('mark', { stack: null, link: null }, { kind: 'marked', era: 7 })).toEqual([
-      'check-leg',
-    ]);
+    expect(
+      leg.ends('mark', { stack: null, link: null }, { kind: 'marked', era: 7, generation: NEXT }),
+    ).toEqual(['check-leg']);
   });
 
   it('follows when the definition drops the leg', () => {
     const leg = owner({ stack: CLOSED });
-    expect(leg.look({ log: withLegsOn(paired, ['n2', 'n3']) })).toEqual(['down']);
+    expect(leg.look({ log: withLegsOn(pairedV2, ['n2', 'n3']) })).toEqual(['down']);
     expect(leg.ends('down', { stack: null, link: null, demand: 'start' })).toEqual([]);
   });
 });
 
 describe('a copy', () => {
   it('goes from the question to the commit of the first mark', () => {
-    const leg = new Leg('n1', degraded, { stack: { table: 'alone' } });
+    const leg = new Leg('n1', degradedV2, { stack: { table: 'alone' } });
     expect(leg.look()).toEqual(['ask']);
     expect(leg.ends('ask', {}, { kind: 'offered', pairing: 2 })).toEqual([]);
-    expect(leg.look({ log: rejoined })).toEqual(['connect']);
-    expect(leg.ends('connect', { link: { pairing: 2 } })).toEqual(['pause']);
+    expect(leg.look({ log: rejoinedV2 })).toEqual(['connect']);
+    expect(leg.ends('connect', { link: { pairing: 2 } })).toEqual(['commit-copy']);
+    expect(leg.ends('commit-copy', { log: copyBegun })).toEqual(['pause']);
     expect(leg.look({ stack: { isPaused: true } })).toEqual([]);
     expect(leg.ends('pause')).toEqual(['copy']);
     expect(leg.state.running.table).toEqual({ kind: 'copy', mark: 5, backlog: null });
@@ -542,20 +559,27 @@ describe('a copy', () => {
     expect(leg.ends('resume', { stack: { isPaused: false } })).toEqual([]);
     expect(leg.look({ stack: { uncopiedBytes: 0 } })).toEqual(['settle']);
     expect(leg.ends('settle', { stack: { table: 'paired' } })).toEqual(['mark']);
-    expect(leg.ends('mark', {}, { kind: 'marked', era: 7 })).toEqual(['commit-synced']);
-    expect(leg.state.running.log).toEqual({ kind: 'commit-synced', pairing: 2, mark: 7 });
-    expect(leg.ends('commit-synced', { log: applyAll(rejoined, synced('n1', 2, 7)) })).toEqual([]);
+    expect(leg.ends('mark', {}, { kind: 'marked', era: 7, generation: NEXT })).toEqual([
+      'commit-synced',
+    ]);
+    expect(leg.state.running.log).toEqual({
+      kind: 'commit-synced',
+      pairing: 2,
+      mark: 7,
+      generation: NEXT,
+    });
+    expect(leg.ends('commit-synced', { log: applyAll(copyBegun, synced('n1', 2, 7)) })).toEqual([]);
   });
 
   it('asks again if the offered pairing has ended', () => {
-    const leg = new Leg('n1', degraded, { stack: { table: 'alone' } });
+    const leg = new Leg('n1', degradedV2, { stack: { table: 'alone' } });
     leg.look();
-    const log = applyAll(rejoined, forget('n2'));
+    const log = applyAll(rejoinedV2, forget('n2'));
     expect(leg.ends('ask', { log }, { kind: 'offered', pairing: 2 })).toEqual(['ask']);
   });
 
   it('is not asked for while the cluster is disarmed', () => {
-    const log = applyAll(degraded, disarm);
+    const log = applyAll(degradedV2, disarm);
     expect(new Leg('n1', log, { stack: { table: 'alone' } }).look()).toEqual([]);
   });
 
@@ -615,11 +639,11 @@ describe('a daemon that restarts', () => {
 });
 
 describe('a checkpoint', () => {
-  const REACHED = { kind: 'checkpointed', era: 7, copiedBytes: MIB } as const;
+  const REACHED = { kind: 'checkpointed', era: 7, copiedBytes: MIB, generation: NEXT } as const;
 
   function checkpointing(): Leg {
     const stack = { table: 'copying', uncopiedBytes: MIB } as const;
-    const leg = new Leg('n1', rejoined, { stack, link: { pairing: 2 } });
+    const leg = new Leg('n1', copyBegun, { stack, link: { pairing: 2 } });
     expect(leg.look()).toEqual([]);
     expect(leg.look({ afterMs: CHECKPOINT_EVERY_MS - 1 })).toEqual([]);
     expect(leg.look({ afterMs: 1 })).toEqual(['checkpoint']);
@@ -651,14 +675,15 @@ describe('a checkpoint', () => {
 describe('the owner backs off', () => {
   /** Pairs the legs, keeps them so for `pairedMs`, and breaks the link. Returns how long the next question waits. */
   function waitAfter(leg: Leg, pairedMs: number): number {
-    leg.ends('ask', { log: rejoined }, { kind: 'offered', pairing: 2 });
+    leg.ends('ask', { log: copyBegun }, { kind: 'offered', pairing: 2 });
     leg.ends('connect', { stack: { table: 'paired' }, link: { pairing: 2 } });
-    leg.ends('mark', {}, { kind: 'marked', era: 7 });
-    leg.ends('commit-synced', { log: applyAll(rejoined, synced('n1', 2, 7)) });
+    leg.ends('mark', {}, { kind: 'marked', era: 7, generation: NEXT });
+    leg.ends('commit-synced', { log: applyAll(copyBegun, synced('n1', 2, 7)) });
     if (leg.look({ afterMs: pairedMs }).includes('mark'))
       leg.fails('mark', { link: CLOSED }, 'MIRROR_LINK_FAILED');
-    leg.look({ afterMs: 200, log: degraded, stack: { table: 'alone' }, link: CLOSED });
+    leg.look({ afterMs: 200, log: degradedV2, stack: { table: 'alone' }, link: CLOSED });
     if (leg.state.running.log !== null) leg.checks();
+    if (leg.state.running.stack?.kind === 'write-generation') provesAge(leg);
     leg.ends('remove-link', { link: null });
     const sinceMs = leg.situation.now;
     while (leg.state.running.stack === null) leg.look({ afterMs: 500 });
@@ -666,7 +691,7 @@ describe('the owner backs off', () => {
   }
 
   function asking(): Leg {
-    const leg = new Leg('n1', degraded, { stack: { table: 'alone' } });
+    const leg = new Leg('n1', degradedV2, { stack: { table: 'alone' } });
     expect(leg.look()).toEqual(['ask']);
     return leg;
   }
@@ -697,7 +722,7 @@ describe('the other node', () => {
   const ASKED = { kind: 'asked' } as const;
 
   it('ends its old export, checks its leg and commits, and only then exports', () => {
-    const leg = new Leg('n2', rejoined, { export: 'running' });
+    const leg = new Leg('n2', rejoinedV2, { export: 'running' });
     expect(leg.look()).toEqual([]);
     expect(leg.receive(ASKED)).toEqual(['fence']);
     expect(leg.ends('fence', { export: 'none' })).toEqual(['check-leg']);
@@ -706,23 +731,23 @@ describe('the other node', () => {
       kind: 'commit-join',
       pairing: 3,
       era: 3,
-      generation: null,
+      generation: generationOf(1, 4),
     });
-    expect(leg.ends('commit-join', { log: applyAll(rejoined, join('n2', 3, 3)) })).toEqual([
+    expect(leg.ends('commit-join', { log: applyAll(rejoinedV2, join('n2', 3, 3)) })).toEqual([
       'export',
     ]);
     expect(leg.ends('export', { export: 'running' })).toEqual([]);
   });
 
   it.each<[string, ClusterState, Change]>([
-    ['its leg is current', paired, {}],
-    ['it has no leg', withLegsOn(degraded, ['n1', 'n3']), {}],
+    ['its leg is current', pairedV2, {}],
+    ['it has no leg', withLegsOn(degradedV2, ['n1', 'n3']), {}],
     [
       'it still has a stack',
-      degraded,
+      degradedV2,
       { stack: { table: 'refusing', guard: 'off', top: 'untracked' } },
     ],
-    ['its daemon ends', degraded, { demand: 'end' }],
+    ['its daemon ends', degradedV2, { demand: 'end' }],
   ])('refuses to join while %s', (_, log, change) => {
     const leg = new Leg('n2', log, change);
     expect(leg.receive(ASKED)).toEqual([]);
@@ -730,24 +755,24 @@ describe('the other node', () => {
   });
 
   it('does not export a disk without its label', () => {
-    const leg = new Leg('n2', degraded);
+    const leg = new Leg('n2', degradedV2);
     leg.receive(ASKED);
     expect(leg.checks({ label: null })).toEqual([]);
     expect(leg.look({ afterMs: 200 })).toEqual([]);
   });
 
   it.each<[string, ClusterState, Change]>([
-    ['whose program has gone', paired, { export: 'ended' }],
-    ['whose pairing has ended', degraded, {}],
-    ['of an incomplete leg when the daemon ends', rejoined, { demand: 'end' }],
-    ['of a current leg when the daemon ends', paired, { demand: 'end' }],
-    ['of a leg that the definition has dropped', withLegsOn(paired, ['n1', 'n3']), {}],
+    ['whose program has gone', pairedV2, { export: 'ended' }],
+    ['whose pairing has ended', degradedV2, {}],
+    ['of an incomplete leg when the daemon ends', rejoinedV2, { demand: 'end' }],
+    ['of a current leg when the daemon ends', pairedV2, { demand: 'end' }],
+    ['of a leg that the definition has dropped', withLegsOn(pairedV2, ['n1', 'n3']), {}],
   ])('ends an export %s', (_, log, change) => {
     expect(new Leg('n2', log, { export: 'running', ...change }).look()).toEqual(['fence']);
   });
 
   it('has a fault without a leg', () => {
-    const without = standing(withLegsOn(paired, ['n1', 'n3']), 'n2');
+    const without = standing(withLegsOn(pairedV2, ['n1', 'n3']), 'n2');
     expect(faultOfLeg(owner().reading, without)?.code).toBe('MIRROR_NO_LEG');
   });
 });
@@ -757,7 +782,7 @@ describe('a mark', () => {
     const leg = owner();
     expect(leg.look({ afterMs: MARK_EVERY_MS - 1 })).toEqual([]);
     expect(leg.look({ afterMs: 1 })).toEqual(['mark']);
-    leg.ends('mark', {}, { kind: 'marked', era: 6 });
+    leg.ends('mark', {}, { kind: 'marked', era: 6, generation: NEXT });
     leg.ends('commit-synced');
     expect(leg.look({ afterMs: MARK_EVERY_MS })).toEqual([]);
     expect(leg.look({ stack: { writes: 1 } })).toEqual(['mark']);
@@ -766,7 +791,7 @@ describe('a mark', () => {
   it('is made anew if the commit of the first one has failed', () => {
     const leg = connected();
     leg.look({ stack: { table: 'paired' } });
-    leg.ends('mark', {}, { kind: 'marked', era: 7 });
+    leg.ends('mark', {}, { kind: 'marked', era: 7, generation: NEXT });
     expect(leg.fails('commit-synced', {}, 'NO_QUORUM')).toEqual(['mark']);
   });
 });
@@ -776,7 +801,7 @@ describe('a mark for a planned step', () => {
   const generation = generationOf(1, 5);
 
   it('does not wait for its time, and is awaited until its commit', () => {
-    const leg = owner({ log: pairedV2 });
+    const leg = owner();
     expect(leg.receive(MARK)).toEqual(['mark']);
     expect(leg.ends('mark', {}, { kind: 'marked', era: 6, generation })).toEqual(['commit-synced']);
     expect(leg.state.running.log).toEqual({
@@ -795,7 +820,7 @@ describe('a mark for a planned step', () => {
     const leg = owner();
     leg.receive(MARK);
     expect(leg.receive(MARK, { stack: { writes: 1 } })).toEqual([]);
-    leg.ends('mark', {}, { kind: 'marked', era: 6 });
+    leg.ends('mark', {}, { kind: 'marked', era: 6, generation: NEXT });
     expect(leg.ends('commit-synced')).toEqual(['mark']);
   });
 
@@ -806,9 +831,8 @@ describe('a mark for a planned step', () => {
   });
 
   it.each<[string, ClusterState, Change]>([
-    ['without a stack', paired, {}],
+    ['without a stack', pairedV2, {}],
     ['on a node that has lost the group', moved, { stack: {}, link: {} }],
-    ['on one leg without generations', degraded, { stack: { table: 'alone' } }],
   ])('is not awaited %s', (_, log, change) => {
     const leg = new Leg('n1', log, change);
     leg.receive(MARK);
@@ -885,7 +909,7 @@ describe('a generation', () => {
   ] as const)(
     'that fails with %s ends the link, and leaves this leg serving: %s',
     (code, serves, tasks) => {
-      const leg = owner({ log: pairedV2 });
+      const leg = owner();
       leg.receive({ kind: 'mark' });
       expect([leg.fails('mark', {}, code), leg.isServing]).toEqual([tasks, serves]);
     },
@@ -896,7 +920,7 @@ describe('a stale leg', () => {
   it('gets no write until the source is connected, and has committed that', () => {
     const leg = new Leg('n1', rejoinedV2, { stack: { table: 'alone' }, link: { pairing: 2 } });
     expect(leg.look()).toEqual(['commit-copy']);
-    expect(leg.ends('commit-copy', { log: applyAll(rejoinedV2, beginCopy(2)) })).toEqual(['pause']);
+    expect(leg.ends('commit-copy', { log: copyBegun })).toEqual(['pause']);
   });
 
   it('stays stale if the link is lost at once', () => {

@@ -1,7 +1,7 @@
 /** Negative controls. Each takes one rule away, and names the harm that the search must then find. */
 import { mirrorOf } from '../../../src/cluster/mirror.ts';
 import type { Situation } from '../../../src/mirror/situation.ts';
-import { SHOP } from '../mirrored-cluster.ts';
+import { generationOf, SHOP } from '../mirrored-cluster.ts';
 import { REAL, type Rules } from './core.ts';
 import type { Scope } from './explorer.ts';
 import { OLD_IMAGE, QUIET } from './scopes.ts';
@@ -26,11 +26,15 @@ const skipsFence = deceived((situation) =>
     : situation,
 );
 
-/** It sees an owner where there is none any more, so it never fails its held writes. */
+/**
+ * It sees an owner where there is none any more, so it never fails its held writes. It also overlooks that its leg
+ * lacks the generation of the takeover.
+ */
 const neverGivesUp = deceived((situation) => {
   const { standing, facts } = situation;
   if (facts.stack === null) return situation;
-  return { ...situation, standing: { ...standing, owner: 'self', isCurrent: true } };
+  const generation = generationOf(0, 0);
+  return { ...situation, standing: { ...standing, owner: 'self', isCurrent: true, generation } };
 });
 
 const acceptsEndedPairing: Rules = {
@@ -46,9 +50,10 @@ const acceptsEndedPairing: Rules = {
   },
 };
 
-/** It sees the table `copying` at the end of each checkpoint. */
+/** It sees the table `copying` at the end of each checkpoint. A failed write of the generation would also save it. */
 const trustsEachCheckpoint: Rules = {
   ...REAL,
+  flaw: 'generation-without-link',
   step: (state, event, situation) => {
     const { stack } = situation.facts;
     if (event.kind !== 'ended' || event.end.kind !== 'checkpointed' || stack === null)
@@ -134,15 +139,7 @@ export const CONTROLS: Readonly<Record<string, Control>> = {
   },
   'a checkpoint counts only if its flush has reached the other leg': {
     rules: trustsEachCheckpoint,
-    // With generations, such a checkpoint also fails to write its generation to the other leg.
-    scope: {
-      ...QUIET,
-      start: 'created',
-      isOldRelease: true,
-      marks: 1,
-      faults: 1,
-      kinds: ['power'],
-    },
+    scope: { ...QUIET, start: 'created', marks: 1, faults: 1, kinds: ['power'] },
     harm: 'unequal',
   },
   'the guard holds a failed note': {
@@ -183,8 +180,7 @@ export const CONTROLS: Readonly<Record<string, Control>> = {
   'a copy begins only after its commit': { rules: copiesAtOnce, scope: ONE_BREAK, harm: 'spoiled' },
   'an old owner gives its stack up': {
     rules: neverGivesUp,
-    // With generations, it also gives up because its leg lacks the one of the takeover.
-    scope: { ...QUIET, isOldRelease: true, assigns: 1 },
+    scope: { ...QUIET, assigns: 1 },
     harm: 'stuck',
   },
 };

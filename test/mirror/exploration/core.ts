@@ -24,7 +24,13 @@ export type Rules = {
   readonly apply: typeof applyEntry;
   readonly release: typeof nextReleaseStep;
   /** What the kernel does wrong. */
-  readonly flaw: 'no-hold' | 'no-flush' | 'half-plan' | 'no-guard' | null;
+  readonly flaw:
+    | 'no-hold'
+    | 'no-flush'
+    | 'half-plan'
+    | 'no-guard'
+    | 'generation-without-link'
+    | null;
 };
 
 export const REAL: Rules = { step, apply: applyEntry, release: nextReleaseStep, flaw: null };

@@ -3,7 +3,8 @@ import type { Command } from '../../../src/cluster/command.ts';
 import type { ClusterState } from '../../../src/cluster/state.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { isEqual } from '../../../src/lib/equal.ts';
-import { created, createdV2 } from '../mirrored-cluster.ts';
+import { applyAll } from '../../cluster/a-cluster.ts';
+import { created, createdV2, shopMirror, upgrade } from '../mirrored-cluster.ts';
 import { harmsAt, isHealed } from './checks.ts';
 import { Core, type Rules } from './core.ts';
 import type { Scene } from './kernel.ts';
@@ -17,10 +18,9 @@ export type Scope = Readonly<Budget> & {
    * - `created`: the disks are new, and nobody owns the group.
    * - `paired`: n1 serves, and both legs are current.
    * - `formatted`: after `paired`, both disks got an image. Then came a write, and the eras began again on n2.
+   * - `upgraded`: like `paired`, but as release 0.2.0 has left it, and with new daemons. There is no generation yet.
    */
-  readonly start: 'created' | 'paired' | 'formatted';
-  /** It begins at the feature level of release 0.2.0. */
-  readonly isOldRelease?: true;
+  readonly start: 'created' | 'paired' | 'formatted' | 'upgraded';
   readonly kinds: readonly Fault[];
 };
 
@@ -50,13 +50,29 @@ export class Explorer {
   readonly #successors: number[] = [];
   readonly #isHealed: boolean[] = [];
 
-  constructor({ start, isOldRelease, kinds, ...budget }: Scope, rules: Rules) {
+  constructor({ start, kinds, ...budget }: Scope, rules: Rules) {
     this.#core = new Core(rules);
     this.#turns = MOVES.flatMap((move) => turnsOf(move, kinds));
-    const first = this.#created(budget, isOldRelease ? created : createdV2);
+    const first = this.#created(
+      budget,
+      start === 'upgraded' ? applyAll(created, upgrade) : createdV2,
+    );
     const settled = start === 'created' ? first : this.#followSchedule(first, []);
-    this.#first =
-      start === 'formatted' ? BEFORE_FORMATTED.reduce(this.#settleAfter, settled) : settled;
+    if (start === 'formatted') this.#first = BEFORE_FORMATTED.reduce(this.#settleAfter, settled);
+    else this.#first = start === 'upgraded' ? this.#withoutGenerations(settled) : settled;
+  }
+
+  #withoutGenerations(settled: World): World {
+    const world = copyOf(settled);
+    const state = this.#core.cluster(world.log);
+    const { generation: _, markGeneration: __, ...mirror } = shopMirror(state);
+    world.log = this.#core.logOf({ ...state, mirrors: { 'shop/mirror': mirror } });
+    for (const machine of world.machines) {
+      machine.disk.generation = null;
+      machine.daemon = newDaemon(this.#core);
+    }
+    for (const scene of this.#scenesOf(world)) tell(scene);
+    return world;
   }
 
   /** Makes a move that costs nothing, and follows the fair schedule. */

@@ -7,7 +7,7 @@ import type { Millis } from '../../../src/lib/ids.ts';
 import { FIRST_LEG_STATE, type Lane, type Task } from '../../../src/mirror/leg-state.ts';
 import { LINK_STALL_MS, MARK_EVERY_MS } from '../../../src/mirror/next-task.ts';
 import { assign } from '../../cluster/a-cluster.ts';
-import { disarm, forget, upgrade, withLegsOn } from '../mirrored-cluster.ts';
+import { disarm, forget, withLegsOn } from '../mirrored-cluster.ts';
 import type { Scene } from './kernel.ts';
 import * as kernel from './kernel.ts';
 import * as runner from './runner.ts';
@@ -27,7 +27,7 @@ export const FAULTS = [
   'operator',
 ] as const;
 /** Only some scopes have the further ones. */
-export type Fault = (typeof FAULTS)[number] | 'restore' | 'repair' | 'upgrade';
+export type Fault = (typeof FAULTS)[number] | 'restore' | 'repair';
 
 export type Move = {
   readonly name: string;
@@ -167,12 +167,6 @@ const IMAGES: readonly Move[] = [
     kind: 'repair',
     when: (scene) => standing(scene).owner === 'other',
     make: (scene) => commit(scene, forget('n1')) && assignHere(scene),
-  },
-  {
-    name: 'the feature level rises',
-    kind: 'upgrade',
-    when: (scene) => isFirst(scene) && standing(scene).lineage === null,
-    make: (scene) => commit(scene, upgrade),
   },
 ];
 

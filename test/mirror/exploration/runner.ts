@@ -113,7 +113,7 @@ export function reportEnd(scene: Scene, lane: Lane): boolean {
 
 function nextGenerationOf({ kind }: Task, { lineage, pairings: pairing }: Standing): Work['next'] {
   const writesOne = kind === 'mark' || kind === 'checkpoint' || kind === 'write-generation';
-  return writesOne && lineage !== null ? { lineage, pairing } : null;
+  return writesOne ? { lineage, pairing } : null;
 }
 
 function commandOf(task: Task, standing: Standing, node: string): Command | null {

@@ -38,12 +38,11 @@ export const SMALL_SCOPES: Readonly<Record<string, Scope>> = {
     kinds: ['restore'],
   },
   'an image from before the eras began again, and a takeover': { ...OLD_IMAGE, assigns: 1 },
-  'an upgrade from release 0.2.0 at any moment of a takeover': {
+  'a takeover at any moment after an upgrade from release 0.2.0': {
     ...QUIET,
-    isOldRelease: true,
+    start: 'upgraded',
+    writes: 1,
     assigns: 1,
-    faults: 1,
-    kinds: ['upgrade'],
   },
 };
 

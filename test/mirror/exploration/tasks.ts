@@ -14,7 +14,7 @@ import {
   store,
 } from './kernel.ts';
 import { answer, DONE, FAILED, receiveQuestion } from './runner.ts';
-import { type Io, otherOf, type Stack, type Work } from './world.ts';
+import { type Io, type Mark, otherOf, type Stack, type Work } from './world.ts';
 
 /** `waits`: it cannot go on now. `goes-on`: it has reached its next phase. */
 export type Progress = TaskEnd | 'waits' | 'goes-on';
@@ -96,26 +96,28 @@ function checkLeg({ core, world, me }: Scene): TaskEnd {
 
 /** The mark itself, the generation on the own leg, and that on the other leg are separate steps. */
 function markWithGeneration(scene: Scene, task: Task, work: Work): Progress {
-  const { world, me } = scene;
-  const goOn = (marked: TaskEnd): Progress => {
+  const { core, world, me } = scene;
+  const goOn = (marked: Work['marked']): Progress => {
     assertDefined(me.daemon, 'a daemon').work.stack = { ...work, phase: 0, marked };
     return 'goes-on';
   };
   const { marked, next } = work;
   if (me.stack === null) return FAILED;
-  if (marked?.kind !== 'marked' && marked?.kind !== 'checkpointed') {
-    const end = changeStack(scene, me.stack, task, work.phase);
-    return typeof end === 'string' || end.kind === 'failed' || next === null ? end : goOn(end);
+  if (marked === null) {
+    const end = (task.kind === 'mark' ? mark : checkpoint)(scene, me.stack, work.phase);
+    return typeof end !== 'string' && 'era' in end ? goOn(end) : end;
   }
-  if (marked.generation === undefined) {
-    const generation = writeOwnGeneration(scene, assertDefined(next, 'a lineage'));
-    return generation === null ? LEG_FAILED : goOn({ ...marked, generation });
+  const { generation } = marked;
+  if (generation === undefined) {
+    const own = writeOwnGeneration(scene, assertDefined(next, 'a lineage'));
+    return own === null ? LEG_FAILED : goOn({ ...marked, generation: own });
   }
-  if (!isLinkWorking(scene)) return me.link?.isOpen ? 'waits' : FAILED;
+  if (!isLinkWorking(scene) && core.rules.flaw !== 'generation-without-link')
+    return me.link?.isOpen ? 'waits' : FAILED;
   const { disk } = otherOf(world, me);
   if (disk.health !== 'good') return FAILED;
-  disk.generation = marked.generation;
-  return marked;
+  disk.generation = generation;
+  return { ...marked, generation };
 }
 
 function writeOwnGeneration(
@@ -198,7 +200,7 @@ function down(scene: Scene, phase: number): Progress {
 }
 
 function changeStack(scene: Scene, stack: Stack, task: Task, phase: number): Progress {
-  const { core, me } = scene;
+  const { me } = scene;
   switch (task.kind) {
     case 'connect':
       return connect(scene, task.pairing);
@@ -216,15 +218,6 @@ function changeStack(scene: Scene, stack: Stack, task: Task, phase: number): Pro
       if (phase > 0) return endOf(stack);
       stack.isPaused = false;
       return beginEra(scene, stack);
-    case 'mark': {
-      if (phase === 0 && stack.operation !== null) return 'waits';
-      if (phase === 0)
-        return beginEra(scene, stack, ...(core.rules.flaw === 'no-flush' ? [] : [FLUSH]));
-      const end = endOf(stack);
-      return end === DONE ? { kind: 'marked', era: me.disk.cached.notes.era } : end;
-    }
-    case 'checkpoint':
-      return checkpoint(scene, stack, phase);
     case 'unguard':
       if (stack.guard === 'missing') return FAILED;
       Object.assign(stack, { guard: 'off', isSuspended: false });
@@ -237,7 +230,15 @@ function changeStack(scene: Scene, stack: Stack, task: Task, phase: number): Pro
   }
 }
 
-function checkpoint(scene: Scene, stack: Stack, phase: number): Progress {
+function mark(scene: Scene, stack: Stack, phase: number): Progress | Mark {
+  if (phase === 0 && stack.operation !== null) return 'waits';
+  if (phase === 0)
+    return beginEra(scene, stack, ...(scene.core.rules.flaw === 'no-flush' ? [] : [FLUSH]));
+  const end = endOf(stack);
+  return end === DONE ? { kind: 'marked', era: scene.me.disk.cached.notes.era } : end;
+}
+
+function checkpoint(scene: Scene, stack: Stack, phase: number): Progress | Mark {
   const { era } = scene.me.disk.cached.notes;
   if (phase > 0) {
     const end = endOf(stack);

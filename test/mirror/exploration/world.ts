@@ -73,13 +73,18 @@ export type Export = {
 };
 
 /** How far a task has come. `end`: it has taken effect, and the core does not know yet. */
+/** What the kernel reports of a mark or a checkpoint. */
+export type Mark =
+  | { readonly kind: 'marked'; readonly era: number }
+  | { readonly kind: 'checkpointed'; readonly era: number; readonly copiedBytes: number };
+
 export type Work = {
   readonly phase: number;
   readonly command: Command | null;
-  /** What the generation of a mark will be. Null: the cluster uses none. */
+  /** What the generation of a mark will be. Null: the task writes none. */
   readonly next: Omit<Generation, 'count'> | null;
   /** The result of a mark whose generation is not on all legs yet. */
-  readonly marked: TaskEnd | null;
+  readonly marked: (Mark & { readonly generation?: Generation }) | null;
   readonly end: TaskEnd | null;
 };
 

@@ -170,7 +170,7 @@ export class LegRunner implements LocalMirror {
   async askOwnerForMark(): Promise<void> {
     if (this.#last === null) return;
     const { standing, facts, peer } = this.#last;
-    if (standing.lineage === null || facts.export !== 'running' || peer !== 'heard') return;
+    if (standing.leg === null || facts.export !== 'running' || peer !== 'heard') return;
     const { name } = this.#options;
     const { problem } = await this.#world
       .ask(standing.peer, { kind: 'mirror-mark', ...name })

@@ -89,7 +89,6 @@ export class LegTasks {
   }
 
   async #advanceBoth(standing: Standing) {
-    if (standing.lineage === null) return {};
     return { generation: await this.#writeGeneration(standing.lineage, standing, 'both') };
   }
 
@@ -124,16 +123,13 @@ export class LegTasks {
       case 'commit-join': {
         const { pairing, era, generation } = task;
         const over = this.request?.over;
-        const newer = {
-          ...(generation && { generation }),
-          ...(over !== undefined && { over }),
-          ...(this.request?.encrypts && { isEncrypted: true as const }),
-        };
         const joined = { ...leg, legId: legOf(standing).label.leg, pairing, era };
         return this.#commit({
           kind: 'mirror-join',
           ...joined,
-          ...(standing.lineage !== null && newer),
+          ...(generation && { generation }),
+          ...(over !== undefined && { over }),
+          ...(this.request?.encrypts && { isEncrypted: true as const }),
         });
       }
       case 'commit-copy':
