@@ -32,11 +32,11 @@ const LIBRARY = 'usr/lib/holdfast';
  */
 const PROGRAMS = 'usr/libexec/holdfast';
 /**
- * Releases 0.2.0 and 0.3.0 had these programs in these directories, so links stay there. During an upgrade, the old
- * daemon and its guardian still start `node`. systemd and udev use the other two until they have read their new files.
+ * Release 0.3.0 had these programs in this directory, so links stay there. During an upgrade, the old daemon and its
+ * guardian still start `node`. systemd and udev use the other two until they have read their new files.
  * The witness needs no link, because it starts no program, and its unit names only /usr/bin/holdfast-witness.
  */
-const MOVED = { programs: ['node', 'guardian', 'path-gate'], from: [LIBRARY, `${LIBRARY}/bin`] };
+const MOVED = { programs: ['node', 'guardian', 'path-gate'], from: `${LIBRARY}/bin` };
 const UNITS = 'usr/lib/systemd/system';
 const SHARED = 'usr/share/holdfast';
 const DOCUMENTATION = 'usr/share/doc/holdfast';
@@ -66,9 +66,7 @@ export async function layOut(
   write(at(PROGRAMS, 'guardian'), launcher('guardian'));
   copy('config/udev/path-gate', at(PROGRAMS, 'path-gate'));
   copy('config/package/unlock-mount-points.sh', at(LIBRARY, 'unlock-mount-points.sh'));
-  for (const name of MOVED.programs) {
-    for (const directory of MOVED.from) link(at(directory, name), at(PROGRAMS, name));
-  }
+  for (const name of MOVED.programs) link(at(MOVED.from, name), at(PROGRAMS, name));
   link(at('usr/bin/holdfast'), at(PROGRAMS, 'holdfast'));
 
   for (const name of readdirSync(join(root, 'config'))) {

@@ -37,7 +37,7 @@ export const questionSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('output'), group: id, resource: id, cursor: cursorSchema }),
   z.object({ kind: z.literal('rescan'), group: id }),
   z.object({ kind: z.literal('grow'), group: id, ...growFields }),
-  /** `resources` are running services. `wanted` asks for `lack`, and release 0.2.0 ignores it. */
+  /** `resources` are running services. `wanted` asks for `lack`. */
   z.object({
     kind: z.literal('next-start'),
     group: id,
@@ -112,9 +112,8 @@ export const replySchema = z.discriminatedUnion('kind', [
         blockBytes: counter,
         label: labelSchema.nullable(),
         isBlank: z.boolean(),
-        // Release 0.2.0 leaves these out.
-        generation: generationSchema.nullable().optional(),
-        era: counter.nullable().optional(),
+        generation: generationSchema.nullable(),
+        era: counter.nullable(),
       })
       .nullable(),
     problem,

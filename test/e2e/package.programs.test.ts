@@ -115,10 +115,8 @@ test('it installs, says its version, and is as it was packed', () => {
   expect(dpkg('--verify', 'holdfast')).toBe('');
 });
 
-test.each([
-  ['0.2.0', 'usr/lib/holdfast'],
-  ['0.3.0', 'usr/lib/holdfast/bin'],
-])('the paths that release %s uses during an upgrade still lead to the programs', (_, old) => {
+test('the paths that release 0.3.0 uses during an upgrade still lead to the programs', () => {
+  const old = 'usr/lib/holdfast/bin';
   for (const name of ['node', 'guardian', 'path-gate']) {
     const program = realpathSync(at('usr/libexec/holdfast', name));
     expect(realpathSync(at(old, name))).toBe(program);

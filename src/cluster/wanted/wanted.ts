@@ -21,7 +21,7 @@ import {
   touchedBy,
   withoutEdit,
 } from '../edit.ts';
-import { ROLLBACK_LEVEL } from '../level.ts';
+import { NEW_PROGRAM_LEVEL } from '../level.ts';
 import { allowsNode, policyOf } from '../policy.ts';
 import { groupOf, inMaintenance, isInUse, membersInOrder } from '../queries.ts';
 import { rollbackFor, takesEditForGood } from '../rollback.ts';
@@ -134,12 +134,12 @@ function defining(
   const changesResources = before !== null && interrupts(before, definition);
   const moves = before?.owner != null && !allowsNode(policyOf(definition), before.owner);
   const newPrograms = before && rollbackFor(before, definition, false).newPrograms;
-  // A move in the middle of an edit would roll it back. At this level, a failure would do so despite a new program.
-  const needsStop = moves || (newPrograms != null && state.level === ROLLBACK_LEVEL);
+  // A move in the middle of an edit would roll it back. Below this level, a failure would do so despite a new program.
+  const needsStop = moves || (newPrograms != null && state.level < NEW_PROGRAM_LEVEL);
   const edit = changesResources && !needsStop ? editInPlace(state, before, definition) : null;
   const stops = changesResources && edit === null;
   const expectedRevision = before?.revision ?? 0;
-  const isDown = state.level >= ROLLBACK_LEVEL && down.includes(name);
+  const isDown = down.includes(name);
   const command: Command = {
     kind: 'define-group',
     definition,

@@ -5,7 +5,6 @@
  * carry a duration and no time, because the clocks of two nodes need not agree.
  */
 import type { Command, CommandOf } from '../../cluster/command.ts';
-import { OUTAGE_LEVEL } from '../../cluster/level.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import { stallOf } from '../../detector/reach.ts';
 import { localGroup, nodeView } from '../../detector/view.ts';
@@ -32,7 +31,7 @@ export function dated(
 ): Command {
   if (!mayEndService(command)) return command;
   const group = groupOf(replica.state, command.group);
-  if (replica.state.level < OUTAGE_LEVEL || command.unservedMs !== undefined) return command;
+  if (command.unservedMs !== undefined) return command;
   if (group?.owner == null || group.servedEpoch !== command.expectedEpoch) return command;
   const unservedMs = detection.unservedMs(command.group, group.servedEpoch, now);
   if (command.kind !== 'release') return { ...command, unservedMs };

@@ -275,7 +275,6 @@ async function main({
     kind: 'ready',
     ...(volumes.registered.length > 0 && { volumes: volumes.registered }),
     pid: process.pid,
-    answersPings: true,
     inherited: guardian.groups,
   });
   // Loads the packet filter's library now, so that the first takeover does not wait for it.

@@ -82,8 +82,6 @@ export type FromGuardian =
   | {
       readonly kind: 'ready';
       readonly pid: number;
-      /** A daemon of release 0.2.0 may start this guardian during an upgrade, and sends no `ping` without this. */
-      readonly answersPings?: true;
       readonly inherited?: readonly RegisteredGroup[];
       readonly volumes?: readonly RegisteredVolume[];
     }

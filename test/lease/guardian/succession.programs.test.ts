@@ -149,7 +149,7 @@ test('a guardian that the next one has overtaken tears its group down', async ()
   process.kill(old.pid, 'SIGSTOP');
   old.closePipe();
   const next = await aProcess();
-  expect(next.heard).toMatchObject([{ kind: 'ready', answersPings: true, inherited: [] }]);
+  expect(next.heard).toMatchObject([{ kind: 'ready', inherited: [] }]);
   process.kill(old.pid, 'SIGCONT');
   // The wait is shorter than the 35 s after which any guardian gives up.
   await until(() => old.has({ kind: 'torn-down' }), { what: 'the teardown' });

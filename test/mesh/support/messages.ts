@@ -311,7 +311,14 @@ export function everyControlMessage(pair: Pair): readonly ControlMessage[] {
       kind: 'question-reply',
       reply: {
         kind: 'mirror-disk',
-        disk: { bytes: 2 ** 44, blockBytes: 512, label: null, isBlank: true },
+        disk: {
+          bytes: 2 ** 44,
+          blockBytes: 512,
+          label: null,
+          isBlank: true,
+          generation: null,
+          era: null,
+        },
         problem: null,
       },
     },
