@@ -80,8 +80,7 @@ export const CONFIG = {
     remedy: 'name one of the members with --node or `node:`, or add it to `members:`',
   },
   TOO_FEW_INTERCONNECTS: {
-    cause:
-      'the nodes need an interconnect, and they need two until all of them are upgraded from 0.2.0',
+    cause: 'the nodes need at least one interconnect',
     remedy: 'name a network that connects the nodes in `interconnects:`',
   },
   TOO_MANY_GROUPS: {

@@ -14,7 +14,7 @@ const root = fileURLToPath(new URL('../../..', import.meta.url));
 /** Release 0.3.0, with which the upgrade tests begin. `../README.md` says when to move it. */
 export const PREVIOUS_COMMIT = '924a84145fb7d2b2fba261b91e93872ff29214f2';
 
-/** The oldest release that may be a member. Some tests need what only it leaves behind. */
+/** It does not run beside this release. Some tests need what only it leaves behind. */
 export const COMMIT_OF_0_2_0 = 'febdd9237f40927eee345e56f3d928a44cbce271';
 
 /** Lays an earlier commit out there; answers its program. @throws if the clone lacks the commit. */

@@ -1,12 +1,12 @@
 /** Legs that return from a snapshot. `equal-legs` and `lost-writes` show whether an old one has passed as current. */
-import { COMMIT_OF_0_2_0 } from '../../../e2e/support/releases.ts';
+import { COMMIT_OF_0_2_0, PREVIOUS_COMMIT } from '../../../e2e/support/releases.ts';
 import { diskErrors, exportKill, restoredLeg } from '../faults/mirror.ts';
 import { groupStop, move, restart, stop } from '../faults/operator.ts';
 import type { Machine } from '../lab.ts';
 import { generationIn } from '../leg-images.ts';
 import { localDevice, localImage } from '../local-disks.ts';
 import type { Round } from '../loop/round.ts';
-import { bundledProgram } from '../program.ts';
+import { bundledProgram, programOfCommit } from '../program.ts';
 import { MIRROR } from '../setups/mirror.ts';
 import { installCommand } from '../systemd-unit.ts';
 import type { Case } from './case.ts';
@@ -73,10 +73,12 @@ async function restoreAfterUpgrade(round: Round): Promise<void> {
   const { site } = round;
   await outliveSnapshots(round);
   const { owner, standby, epoch } = round.roles();
-  for (const node of [standby, owner]) {
-    await node.ok(installCommand(await bundledProgram()));
-    await (await round.inject(restart, node))();
-    await site.all.whole();
+  for (const program of [await programOfCommit(PREVIOUS_COMMIT), await bundledProgram()]) {
+    for (const node of [standby, owner]) {
+      await node.ok(installCommand(program));
+      await (await round.inject(restart, node))();
+      await site.all.whole();
+    }
   }
   for (const node of site.lab.nodes)
     await round.until(`the leg of ${node.name} has a generation`, () =>
@@ -202,7 +204,7 @@ export const OLD_LEG_CASES: readonly Case[] = [
   onMirror('snapshot-at-boot', 'each node boots from a snapshot', restoreAtBoot, WITH_SNAPSHOTS),
   onMirror(
     'snapshot-of-previous-release',
-    'a mirror of release 0.2.0 serves through its upgrade, and notices an old snapshot',
+    'a mirror of release 0.2.0 serves through two upgrades, and notices an old snapshot',
     restoreAfterUpgrade,
     { ...ON_A_MIRROR, firstCommit: COMMIT_OF_0_2_0 },
   ),

@@ -3,7 +3,7 @@
  * played by the same function, `playRound`.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { OUTAGE_LEVEL } from '../../../../src/cluster/level.ts';
+import { MINIMUM_LEVEL } from '../../../../src/cluster/level.ts';
 import { HISTORY_LIMIT, type HistoryEntry } from '../../../../src/cluster/state.ts';
 import { deriveTimeouts } from '../../../../src/cluster/timing.ts';
 import { assertDefined } from '../../../../src/lib/assert.ts';
@@ -323,7 +323,7 @@ async function historyOf({ lab, all }: Site): Promise<RoundRecord['history']> {
       (answer) => answer !== undefined,
     );
   const snapshots = await askAll<ClusterSnapshot>('/v1/plan/snapshot');
-  if (snapshots.some(({ state }) => state.level < OUTAGE_LEVEL)) return null;
+  if (snapshots.some(({ state }) => state.level < MINIMUM_LEVEL)) return null;
   const histories = await askAll<readonly HistoryEntry[]>(`/v1/history?limit=${HISTORY_LIMIT}`);
   return histories.toSorted((a, b) => (b.at(-1)?.index ?? 0) - (a.at(-1)?.index ?? 0))[0] ?? [];
 }

@@ -17,7 +17,7 @@ const PATIENT = { limitMs: 60_000, intervalMs: 200 };
 let stage: Stage;
 beforeAll(async () => {
   stage = await Stage.open({
-    release: '0.2.0',
+    release: 'previous',
     timeouts: { detectionMs: 1_000, leaseMs: 6_000 },
   });
   return () => stage.close();

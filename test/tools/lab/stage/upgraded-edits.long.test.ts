@@ -1,6 +1,6 @@
 /**
- * A cluster of release 0.2.0 is upgraded while it has optional resources and edits that it could not finish.
- * Each test continues the one before it.
+ * A cluster of release 0.2.0 is upgraded by way of 0.3.0, while it has optional resources and edits that it could not
+ * finish. Each test continues the one before it.
  */
 import { beforeAll, expect, test, vi } from 'vitest';
 import { FEATURE_LEVEL } from '../../../../src/cluster/level.ts';
@@ -66,7 +66,8 @@ test('release 0.2.0 serves beside a broken agent and a failed addition', async (
 test('the upgrade restarts neither the database nor the exporter, and fails no write', async () => {
   let isOver = false;
   const upgrade = async () => {
-    for (const id of [2, 1, 3]) await stage.restartDaemon(id);
+    for (const release of ['previous', 'current'] as const)
+      for (const id of [2, 1, 3]) await stage.restartDaemon(id, release);
     await expect
       .poll(() => stage.ok(1, 'holdfast history --limit 500'), POLLING)
       .toMatch(new RegExp(`level.* ${FEATURE_LEVEL}\\b`));
