@@ -94,6 +94,15 @@ function directionProblems(source: Source): string[] {
   });
 }
 
+const OLD_RULES = 'src/cluster/upgrade/';
+
+function oldRuleProblems(source: Source): string[] {
+  if (!source.path.startsWith('src/') || moduleOf(source.path) === 'cluster') return [];
+  return importsOf(source)
+    .filter((target) => target.startsWith(OLD_RULES))
+    .map((target) => `${source.path}: only cluster knows old releases, so do not import ${target}`);
+}
+
 function withoutComments(text: string): string {
   return text.replace(/\/\*[\s\S]*?\*\//g, '').replace(/(^|[^:'"])\/\/.*$/gm, '$1');
 }
@@ -375,6 +384,7 @@ const CHECKS = [
   wordProblems,
   historyProblems,
   directionProblems,
+  oldRuleProblems,
   purityProblems,
   nativeProblems,
   loopProblems,
@@ -444,6 +454,14 @@ describe('each rule reports a file that breaks it', () => {
       'an import that goes up',
       { path: 'src/raft/x.ts', text: "/** x */\nimport { a } from '../mesh/mesh.ts';" },
       /must not import mesh/,
+    ],
+    [
+      'a planner that knows an old release',
+      {
+        path: 'src/planner/x.ts',
+        text: "/** x */\nimport { a } from '../cluster/upgrade/levels.ts';",
+      },
+      /only cluster knows old releases/,
     ],
     [
       'a guardian that knows too much',

@@ -8,7 +8,7 @@ import {
   withWriter,
 } from './disk-past.ts';
 import { formerDefinitions } from './edit.ts';
-import { fatalFailureOf } from './level-2-edits.ts';
+import { openEditOf } from './open-edit.ts';
 import { lookup } from './queries.ts';
 import type { GroupState } from './state.ts';
 
@@ -41,7 +41,11 @@ export function inNextEpoch(group: GroupState, epoch: Epoch): GroupState {
   return {
     ...known,
     ...(edit !== undefined && {
-      edit: { ...edit, former: formerDefinitions(group), failure: fatalFailureOf(group) },
+      edit: {
+        ...edit,
+        former: formerDefinitions(group),
+        failure: openEditOf(group).lastingFailure,
+      },
     }),
     ...(group.upTo !== undefined && { epochUpTo: group.upTo }),
     epoch,

@@ -10,7 +10,7 @@
 import { failureText } from '../cluster/apply/edits.ts';
 import { bareTimeoutOfRestart } from '../cluster/bare-timeouts.ts';
 import { unsafeRestartIn } from '../cluster/data-past.ts';
-import { fatalFailureOf } from '../cluster/level-2-edits.ts';
+import { openEditOf } from '../cluster/open-edit.ts';
 import { policyOf } from '../cluster/policy.ts';
 import { groupOf, modeOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
@@ -90,7 +90,7 @@ export function faultOfContainers(group: GroupState, stopping?: readonly string[
 }
 
 function faultOfEdit(group: GroupState): string | null {
-  const failure = fatalFailureOf(group);
+  const failure = openEditOf(group).lastingFailure;
   if (failure === null) return null;
   const name = group.definition.group;
   const remedy = `correct it, or run \`holdfast apply --rollback ${name}\``;

@@ -8,7 +8,7 @@ import {
   STORAGE_TYPES,
 } from '../../src/cluster/definition.ts';
 import { editOf } from '../../src/cluster/edit.ts';
-import { newcomersOf } from '../../src/cluster/level-2-edits.ts';
+import { openEditOf } from '../../src/cluster/open-edit.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
 import { changesFor } from '../../src/cluster/wanted/wanted.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
@@ -158,7 +158,7 @@ describe('a group that serves at level 2', () => {
       const group = assertDefined(state.groups['shop'], 'the group');
       expect(whyRestartIsUnsafe(state, group)?.includes('--rollback shop') ?? false).toBe(isFatal);
       expect(whyRestartIsUnsafe(state, group, { except: ['edit'] })).toBeNull();
-      if (isFatal) expect(newcomersOf(group)).not.toContain(name);
+      if (isFatal) expect(openEditOf(group).dispensable).not.toContain(name);
     },
   );
 

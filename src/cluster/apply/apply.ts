@@ -9,15 +9,15 @@
 
 import { isEqual } from '../../lib/equal.ts';
 import type { Epoch } from '../../lib/ids.ts';
-import { refuseVolumeConflict } from '../claims/first-level.ts';
 import { refuseConflict } from '../claims/rule.ts';
 import type { Command, CommandEnvelope } from '../command.ts';
 import { lastServed, repair, report, resumed, withLine } from '../history.ts';
 import { inheritInitiators, setInitiators } from '../initiators.ts';
 import { BASE_LEVEL, isTooNew, levelNeeded } from '../level.ts';
-import { abandon } from '../level-2-edits.ts';
 import { extensionOf, groupOf, memberOf } from '../queries.ts';
 import { type ClusterState, HISTORY_LIMIT, type MemberState } from '../state.ts';
+import { refuseVolumeConflict } from '../upgrade/level-1-claims.ts';
+import { abandon } from '../upgrade/level-2-edits.ts';
 import { unfencedOwners } from '../volume-queries.ts';
 import { acceptData, judgeRestart, recordData, stampData } from './data.ts';
 import { edited, orderDone, orderResource } from './edits.ts';

@@ -5,12 +5,12 @@ import { optionalIn } from '../critical.ts';
 import { STORAGE_TYPES } from '../definition.ts';
 import { withNeeds } from '../dependencies.ts';
 import { withoutEdit } from '../edit.ts';
-import { reclaimed } from '../level-2-edits.ts';
 import { withoutAddedAddresses } from '../new-addresses.ts';
 import { lookup, modeOf, unmanagedIn } from '../queries.ts';
 import { exceptFor, rolledBack, wouldRollBack } from '../rollback.ts';
 import type { ClusterState, GroupState } from '../state.ts';
 import { runDefinition } from '../up-to.ts';
+import { reclaimed } from '../upgrade/level-2-edits.ts';
 import { withRenewedImages } from './images.ts';
 import { acceptGroup, clipped, type GroupRule, refuse } from './result.ts';
 

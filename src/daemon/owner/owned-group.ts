@@ -27,8 +27,8 @@ import { withNeeds } from '../../cluster/dependencies.ts';
 import { uniqueNameOf } from '../../cluster/identity.ts';
 import { recordAbout } from '../../cluster/issued-keys.ts';
 import { OUTAGE_LEVEL } from '../../cluster/level.ts';
-import { fatalFailureOf, newcomersOf } from '../../cluster/level-2-edits.ts';
 import { newAddressesOf } from '../../cluster/new-addresses.ts';
+import { openEditOf } from '../../cluster/open-edit.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
 import { policyOf } from '../../cluster/policy.ts';
 import { leftBehind } from '../../cluster/predecessor.ts';
@@ -104,7 +104,7 @@ export class OwnedGroup extends Part<keyof Node> {
   private readonly changes: GroupChanges;
   /** Null: an inherited group waits for the log. */
   private committed: GroupState | null = null;
-  /** What is left of an edit of release 0.2.0, which no failover rolls back. */
+  /** What is left of an edit that has outlasted an earlier owner. */
   private readonly olderEdit: Inheritance;
   private readonly effects: Effect[] = [];
   /** The end of the short wait. Null: this epoch waits for the earlier leases. */
@@ -174,11 +174,8 @@ export class OwnedGroup extends Part<keyof Node> {
     });
     const revision = inherited ? null : group.revision;
     this.changes = new GroupChanges(this.guard, revision, inherited?.unproven);
-    const failure = fatalFailureOf(group);
-    this.olderEdit = {
-      dispensable: newcomersOf(group),
-      changed: failure ? [failure.resource] : [],
-    };
+    const { dispensable, lastingFailure } = openEditOf(group);
+    this.olderEdit = { dispensable, changed: lastingFailure ? [lastingFailure.resource] : [] };
     if (!inherited && group.edit !== undefined)
       this.changes.doubtNewProbes(
         resolveGroup(group.edit.proven, config.node).resources,

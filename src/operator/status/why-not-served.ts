@@ -3,7 +3,7 @@
  * A follower applies the planner's rules to its own view.
  */
 import { failureText } from '../../cluster/apply/edits.ts';
-import { fatalFailureOf } from '../../cluster/level-2-edits.ts';
+import { openEditOf } from '../../cluster/open-edit.ts';
 import { extensionOf, inMaintenance, modeOf } from '../../cluster/queries.ts';
 import type { GroupState } from '../../cluster/state.ts';
 import { runDefinition, runsUpTo } from '../../cluster/up-to.ts';
@@ -98,7 +98,7 @@ export function whyNotServed(seen: SeenGroups, group: GroupState): string {
     const { code, why } = waitForLease(owner, others);
     if (waitsForLease(report)) return `${code}: ${why}`;
   }
-  const editFailure = group.edit?.rollsBack ? group.edit.failure : fatalFailureOf(group);
+  const editFailure = openEditOf(group).failure;
   if (phase === 'serving' && !isMaintained) {
     if (isServed(seen, group)) return '';
     if (editFailure !== null) return `EDIT_FAILED: ${failureText(editFailure)}`;

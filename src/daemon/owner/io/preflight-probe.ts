@@ -8,8 +8,8 @@ import { criticalIn } from '../../../cluster/critical.ts';
 import type { ResourceDefinition } from '../../../cluster/definition.ts';
 import { namesOf } from '../../../cluster/dependencies.ts';
 import { faultOfDiskUse } from '../../../cluster/disk-names.ts';
-import { newcomersOf } from '../../../cluster/level-2-edits.ts';
 import { newAddressesOf } from '../../../cluster/new-addresses.ts';
+import { openEditOf } from '../../../cluster/open-edit.ts';
 import { groupOf, inMaintenance, memberOf, modeOf } from '../../../cluster/queries.ts';
 import { nextOwnersDefinition } from '../../../cluster/rollback.ts';
 import { definitionUpTo } from '../../../cluster/up-to.ts';
@@ -97,12 +97,12 @@ export class PreflightProbe {
   /** The resources without which a new owner would not serve. */
   #needed(context: GroupContext | null): readonly ResourceDefinition[] {
     const group = context && groupOf(this.#ports.node.replica.state, context.group);
-    const newcomers = group === null ? [] : newcomersOf(group);
+    const dispensable = group === null ? [] : openEditOf(group).dispensable;
     // A container that is refused must leave a node on which `maintenance --up-to` can bring its data to the disk.
     const wanted = group?.upTo && namesOf(definitionUpTo(group.definition, group.upTo).resources);
     return criticalIn(context?.resources ?? []).filter(
       ({ name, type }) =>
-        !newcomers.includes(name) && (type !== 'container' || !wanted || wanted.includes(name)),
+        !dispensable.includes(name) && (type !== 'container' || !wanted || wanted.includes(name)),
     );
   }
 

@@ -1,25 +1,31 @@
 /**
- * The rules of release 0.2.0 for edits and optional resources. Its log must replay to the same state, and its daemons
- * are members during an upgrade. No daemon of this release proposes `abandon`, or obeys it.
+ * The rules of release 0.2.0 for edits and optional resources. Its log must replay to the same state. No daemon of this
+ * release proposes `abandon`, or obeys it.
  *
- * An edit from before `ROLLBACK_LEVEL` is never rolled back, because parts of it may have served for months.
+ * An edit that it has left open is never rolled back, because parts of it may have served for months. Nor can it count
+ * as proven, because the next owner would then fail on an addition that has never worked. So the state keeps such an
+ * edit as it is, and `../open-edit.ts` presents it in today's terms.
  */
-import { acceptGroup, type GroupRule, refuse } from './apply/result.ts';
-import type { ResourceFailure } from './command.ts';
-import { optionalIn } from './critical.ts';
-import { servicesOf } from './data-past.ts';
-import { type ResourceDefinition, STORAGE_TYPES } from './definition.ts';
-import { namesOf, withNeeds } from './dependencies.ts';
-import { formerDefinitions } from './edit.ts';
-import { lookup } from './queries.ts';
-import type { GroupState } from './state.ts';
+import { acceptGroup, type GroupRule, refuse } from '../apply/result.ts';
+import type { ResourceFailure } from '../command.ts';
+import { optionalIn } from '../critical.ts';
+import { servicesOf } from '../data-past.ts';
+import { type ResourceDefinition, STORAGE_TYPES } from '../definition.ts';
+import { namesOf, withNeeds } from '../dependencies.ts';
+import { formerDefinitions } from '../edit.ts';
+import { lookup } from '../queries.ts';
+import type { GroupState } from '../state.ts';
+
+type Edit = NonNullable<GroupState['edit']>;
 
 /**
  * The resources that such an edit has added, and that the group can do without: they replace nothing, and no other
  * critical resource needs them. A new owner only retries them.
  */
-export function newcomersOf({ edit, definition: { resources } }: GroupState): readonly string[] {
-  if (edit === undefined || edit.rollsBack) return [];
+export function newcomersOf(
+  { definition: { resources } }: GroupState,
+  edit: Edit,
+): readonly string[] {
   const proven = edit.proven.resources;
   const provenOptional = optionalIn(proven);
   const removed = proven.filter(
@@ -39,12 +45,12 @@ export function newcomersOf({ edit, definition: { resources } }: GroupState): re
 }
 
 /** The failure of such an edit, if the group cannot serve without that resource. It outlasts the epoch. */
-export function fatalFailureOf(group: GroupState): ResourceFailure | null {
-  const failure = group.edit?.failure;
+export function fatalFailureOf(group: GroupState, edit: Edit): ResourceFailure | null {
+  const { failure } = edit;
   // A start falls back on the probe that has worked.
-  if (!failure || group.edit?.rollsBack || failure.code === 'PROBE_UNPROVEN') return null;
+  if (failure === null || failure.code === 'PROBE_UNPROVEN') return null;
   const isDefined = namesOf(group.definition.resources).includes(failure.resource);
-  return isDefined && !newcomersOf(group).includes(failure.resource) ? failure : null;
+  return isDefined && !newcomersOf(group, edit).includes(failure.resource) ? failure : null;
 }
 
 /** Entries of resources that the group no longer has are dropped, which bounds the table. */
