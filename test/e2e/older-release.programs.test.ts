@@ -41,7 +41,8 @@ test('three of release 0.2.0 serve, and all lose power', async () => {
   load = cluster.load();
   before = await calmOf(cluster);
   await load.waitForAcknowledged(ANSWERS, PATIENCE_MS);
-  for (const node of NODES) cluster.powerOff(node);
+  // The owner comes last, or the others might still take its group.
+  for (const node of [...survivors(), before.owner]) cluster.powerOff(node);
 });
 
 test('an upgraded node refuses a node of 0.2.0, and says why', async () => {
