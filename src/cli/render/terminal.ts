@@ -1,4 +1,6 @@
 /** The terminal's width, colours and character set. Output into a pipe has no colours (https://no-color.org). */
+import { inspect, styleText } from 'node:util';
+
 export type Lines = readonly string[];
 export type Style = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'alarm';
 
@@ -10,14 +12,14 @@ export type Terminal = {
   readonly wraps: boolean;
 };
 
-const SEQUENCES: Readonly<Record<Style, string>> = {
-  bold: '1',
-  dim: '2',
-  red: '31',
-  green: '32',
-  yellow: '33',
-  alarm: '1;97;41',
-};
+const FORMATS = {
+  bold: 'bold',
+  dim: 'dim',
+  red: 'red',
+  green: 'green',
+  yellow: 'yellow',
+  alarm: ['bold', 'whiteBright', 'bgRed'],
+} as const satisfies Record<Style, unknown>;
 
 const DEFAULT_WIDTH = 100;
 const MAX_WIDTH = 160;
@@ -41,11 +43,18 @@ export function terminalOf(
 
 export function paint(terminal: Terminal, style: Style | null, text: string): string {
   if (style === null || !terminal.colour || text === '') return text;
-  return `\u001b[${SEQUENCES[style]}m${text}\u001b[0m`;
+  // `terminalOf` has already decided for the stream that gets this text.
+  return styleText(FORMATS[style], text, { validateStream: false });
 }
 
+const RESET = 0;
+/** The numbers of the sequences that begin or end a style of `paint`. */
+const OWN_CODES = Object.values(FORMATS)
+  .flat()
+  .flatMap((format) => inspect.colors[format] ?? []);
+
 const CONTROLS = new RegExp(
-  `(\\x1b\\[(?:0|${Object.values(SEQUENCES).join('|')})m|[\\n\\t])|[\\p{Cc}\\p{Bidi_C}]`,
+  `(\\x1b\\[(?:${[RESET, ...OWN_CODES].join('|')})m|[\\n\\t])|[\\p{Cc}\\p{Bidi_C}]`,
   'gu',
 );
 

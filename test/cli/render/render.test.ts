@@ -255,7 +255,7 @@ ledger on node2 (lease 310 ms):
 
   it('has colour on a terminal, and columns that stand just as well', () => {
     const colour = renderStatus({ ...plain, colour: true }, answer(INQUORATE, true)).join('\n');
-    expect(colour).toContain('\u001b[1;97;41mSTALE');
+    expect(colour).toContain('\u001b[1m\u001b[97m\u001b[41mSTALE');
     // biome-ignore lint/suspicious/noControlCharactersInRegex: the sequences are what is removed
     const stripped = colour.replace(/\u001b\[[\d;]*m/g, '').replace(/ +$/gm, '');
     expect(stripped).toBe(renderStatus(plain, answer(INQUORATE, true)).join('\n'));

@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { contextOf } from '../../../src/cli/command.ts';
 import { frame } from '../../../src/cli/inspect/watch.ts';
 import { renderError } from '../../../src/cli/render/faults.ts';
-import { paint, terminalOf } from '../../../src/cli/render/terminal.ts';
+import { harmless, paint, terminalOf } from '../../../src/cli/render/terminal.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
 
 test('what a program has printed cannot steer the terminal', () => {
@@ -17,3 +17,15 @@ test('what a program has printed cannot steer the terminal', () => {
   expect(frame([detail], 24)).toContain(shown);
   expect(renderError(terminal, new HoldfastError('INTERNAL', { detail })).join()).toContain(shown);
 });
+
+test.each(['bold', 'dim', 'red', 'green', 'yellow', 'alarm'] as const)(
+  'the style %s is printed on a terminal, and nowhere else',
+  (style) => {
+    const painted = paint(terminalOf({ isTTY: true }, {}), style, 'text');
+    expect(painted).not.toBe('text');
+    expect(harmless(painted)).toBe(painted);
+    expect(paint(terminalOf({}, { FORCE_COLOR: '1' }), style, 'text')).toBe('text');
+    for (const env of [{ NO_COLOR: '1' }, { TERM: 'dumb' }])
+      expect(paint(terminalOf({ isTTY: true }, env), style, 'text')).toBe('text');
+  },
+);
