@@ -2,7 +2,7 @@
 import { groupOf } from '../../cluster/queries.ts';
 import { isComposite } from '../../lib/equal.ts';
 import { HoldfastError, hasCode } from '../../lib/error.ts';
-import { sizeText } from '../../linux/disk/known-disks.ts';
+import { sizeText } from '../../lib/size.ts';
 import type { GrowAnswer } from '../../operator/api/operator.ts';
 import { namesBelow } from '../../resources/storage/below.ts';
 import { type CommandContext, printResult, stateOf } from '../command.ts';

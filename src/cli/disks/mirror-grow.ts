@@ -2,7 +2,7 @@
 import { isMirror, mirrorOf } from '../../cluster/mirror.ts';
 import type { GroupState } from '../../cluster/state.ts';
 import { HoldfastError } from '../../lib/error.ts';
-import { sizeText } from '../../linux/disk/known-disks.ts';
+import { sizeText } from '../../lib/size.ts';
 import { geometryOf } from '../../mirror/geometry.ts';
 import type { MirrorGrowth } from '../../operator/api/operator.ts';
 import { atOrBelow } from '../../resources/storage/devices.ts';

@@ -2,7 +2,7 @@
 import { isMirror } from '../../cluster/mirror.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import { HoldfastError } from '../../lib/error.ts';
-import { sizeText } from '../../linux/disk/known-disks.ts';
+import { sizeText } from '../../lib/size.ts';
 import type { MirrorAnswer, RequestOf, TrustAnswer } from '../../operator/api/operator.ts';
 import { type CommandContext, printResult } from '../command.ts';
 import { confirm } from '../confirm.ts';

@@ -5,6 +5,7 @@
 
 import { answersTo, type DiskIdentity, isSameDisk } from '../../lib/disk-identity.ts';
 import { HoldfastError } from '../../lib/error.ts';
+import { sizeText } from '../../lib/size.ts';
 import { readdir, readFile } from '../files.ts';
 import { textOf } from '../kernel-files.ts';
 import { identityOf } from './identity.ts';
@@ -114,15 +115,6 @@ export async function listDisks(choose = ({ wwid }: DiskIdentity) => wwid, root 
 /** A path that was down when the kernel found it has the size 0. */
 function bytesOf(devices: readonly string[], root: string): number {
   return 512 * Math.max(...devices.map((name) => Number(textOf(`${root}/${name}/size`))));
-}
-
-export function sizeText(bytes: number): string {
-  const units = ['KiB', 'MiB', 'GiB', 'TiB'];
-  const at = Math.max(
-    0,
-    units.findLastIndex((_unit, at) => bytes >= 1_024 ** (at + 1)),
-  );
-  return `${(bytes / 1_024 ** (at + 1)).toFixed(1)} ${units[at]}`;
 }
 
 /** The answer to a missing disk: a heading, and one line for each disk that is there. */

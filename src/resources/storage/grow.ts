@@ -13,7 +13,7 @@ import { isSharedDisk, type ResourceDefinition } from '../../cluster/definition.
 import { isMirror } from '../../cluster/mirror.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { sizeText } from '../../linux/disk/known-disks.ts';
+import { sizeText } from '../../lib/size.ts';
 import { ownMapName } from '../../linux/disk/map-names.ts';
 import type { ActionContext } from '../agent.ts';
 import { parametersOf } from '../parameters.ts';

@@ -23,26 +23,26 @@ it('warns once for each step, also while the figure goes up and down', () => {
   const used = [50, 89, 91, 89, 92, 93, 96, 94, 96, 99, 97, 92, 87];
   expect(told(...used.map((percent) => figures(100 * GIB, (100 - percent) * GIB)))).toEqual([
     'well',
-    '190 FILESYSTEM_FILLING: it has reached 90 % of 100 GiB',
-    '190 FILESYSTEM_FILLING: it has reached 95 % of 100 GiB',
-    '190 FILESYSTEM_FILLING: it has reached 98 % of 100 GiB',
-    '190 FILESYSTEM_FILLING: it has reached 90 % of 100 GiB',
+    '190 FILESYSTEM_FILLING: it has reached 90 % of 100.0 GiB',
+    '190 FILESYSTEM_FILLING: it has reached 95 % of 100.0 GiB',
+    '190 FILESYSTEM_FILLING: it has reached 98 % of 100.0 GiB',
+    '190 FILESYSTEM_FILLING: it has reached 90 % of 100.0 GiB',
     'well',
   ]);
 });
 
 it('is full below 64 MiB, and has free space again at 96 MiB', () => {
   expect(told(...[65, 63, 0, 95, 96].map((free) => figures(100 * GIB, free)))).toEqual([
-    '190 FILESYSTEM_FILLING: it has reached 98 % of 100 GiB',
-    '190 FILESYSTEM_FULL: less than 96 MiB of 100 GiB are free',
-    '190 FILESYSTEM_FILLING: it has reached 98 % of 100 GiB',
+    '190 FILESYSTEM_FILLING: it has reached 98 % of 100.0 GiB',
+    '190 FILESYSTEM_FULL: less than 96.0 MiB of 100.0 GiB are free',
+    '190 FILESYSTEM_FILLING: it has reached 98 % of 100.0 GiB',
   ]);
 });
 
 it('does not call a small file system full for its size', () => {
   expect(told(figures(40, 30), figures(40, 1))).toEqual([
     'well',
-    '190 FILESYSTEM_FULL: less than 3 MiB of 40 MiB are free',
+    '190 FILESYSTEM_FULL: less than 3.0 MiB of 40.0 MiB are free',
   ]);
 });
 

@@ -46,7 +46,7 @@ it('a full disk moves nothing, and a group that fails everywhere backs off until
     `cd ${DIRECTORY}; set -- $(df -k --output=used,avail . | tail -n 1)
      fallocate -l $(($2 - ($1 + $2) * 8 / 100))K dump`,
   );
-  await told(/^served; .* is degraded: FILESYSTEM_FILLING: it has reached 90 % of \d+ MiB/);
+  await told(/^served; .* is degraded: FILESYSTEM_FILLING: it has reached 90 % of \d+\.\d [MG]iB/);
 
   await owner.exec(`cat /dev/zero > ${DIRECTORY}/dump2; sync -f ${DIRECTORY}`, LIMIT_MS);
   const writes = ['a', 'b', 'c', 'd'].map(

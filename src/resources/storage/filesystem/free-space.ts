@@ -8,6 +8,7 @@
  * Reference: statfs(2). The share is that of df(1), which leaves out the blocks that are reserved for root.
  */
 import type { StatsFs } from 'node:fs';
+import { sizeText } from '../../../lib/size.ts';
 import { OK, type Outcome } from '../../agent.ts';
 
 type Figures = Pick<StatsFs, 'bsize' | 'blocks' | 'bfree' | 'bavail' | 'files' | 'ffree'>;
@@ -57,9 +58,4 @@ export class FilesystemSpace {
         : `it has reached ${step} % of ${text(size)}`;
     return { step, detail };
   }
-}
-
-function sizeText(bytes: number): string {
-  const mebibytes = Math.ceil(bytes / MIB);
-  return mebibytes < 10_240 ? `${mebibytes} MiB` : `${Math.round(mebibytes / 1_024)} GiB`;
 }
