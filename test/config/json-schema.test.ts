@@ -11,7 +11,7 @@ import { joinedFileText } from '../../src/config/new-file.ts';
 import { fileSchema } from '../../src/config/schema.ts';
 import { COMMON_DESCRIPTIONS } from '../../src/resources/manifest.ts';
 import { MANIFESTS } from '../../src/resources/manifests.ts';
-import { referencePage } from '../tools/generate.ts';
+import { DEMO_TYPES, referencePage } from '../tools/generate.ts';
 import { edited, VALID } from './fixture.ts';
 
 const file = (name: string): string =>
@@ -72,7 +72,9 @@ describe('the schema for editors', () => {
 });
 
 describe('config/examples', () => {
-  it.each([...MANIFESTS.keys()])('shows the type %s', (type) => {
+  const listed = [...MANIFESTS.keys()].filter((type) => !DEMO_TYPES.includes(type));
+
+  it.each(listed)('shows the type %s', (type) => {
     expect(file(`examples/${type}.yaml`)).toMatch(new RegExp(` type: ${type}[,\\s]`));
   });
 
@@ -84,6 +86,21 @@ describe('config/examples', () => {
     }
     expect(complaints(text)).toEqual([]);
   });
+});
+
+it("the demo's address is valid, although the manual leaves it out", () => {
+  const text = `groups:
+  - name: demo
+    resources:
+      - type: emulated-address
+        segment: /run/demo/segment.sock
+        address: web
+        target: { per-node: { node1: "127.0.0.1:8001", node2: "127.0.0.1:8002" } }
+`;
+  const { faults } = checkGroupsFile('demo.yaml', text, ['node1', 'node2']);
+  expect(faults.filter(({ severity }) => severity === 'error')).toEqual([]);
+  expect(complaints(text)).toEqual([]);
+  expect(referencePage()).not.toContain('emulated-address');
 });
 
 it("the README's group is valid", () => {

@@ -22,14 +22,24 @@ Required parameters are **bold**. Those marked † may differ between nodes: \`{
 [Resources](resources.md) explains how the types behave. \`npm run generate\` writes this page.
 `;
 
+/** Only the demo uses these types. They stay valid, but the manual and the examples leave them out. */
+export const DEMO_TYPES: readonly string[] = ['emulated-address'];
+
 export function referencePage(): string {
   const whole: Schema = configJsonSchema();
   const types = whole.properties?.['groups']?.items?.properties?.['resources']?.items?.oneOf;
-  return [HEAD, ...assertDefined(types, 'the types').map(section)].join('\n');
+  const listed = assertDefined(types, 'the types').filter(
+    (resource) => !DEMO_TYPES.includes(typeOf(resource)),
+  );
+  return [HEAD, ...listed.map(section)].join('\n');
+}
+
+function typeOf(resource: Schema): string {
+  return String(resource.properties?.['type']?.const);
 }
 
 function section(resource: Schema): string {
-  const type = String(resource.properties?.['type']?.const);
+  const type = typeOf(resource);
   const { properties = {}, required } = resource;
   const { summary, perNode, timeouts } = assertDefined(MANIFESTS.get(type), type);
   const rows = Object.entries(properties)
