@@ -2,14 +2,10 @@
  * One group that this node owns, in one epoch. It joins three things:
  *
  * - Its resources say what starts or stops next (`owner/group-resources.ts`).
- * - The node's lease says whether clients may see the group (`lease/node-lease.ts`).
+ * - The node's lease says whether clients may see the group (`cover.ts`).
  * - The guardian tears the group down if this process cannot.
  *
  * The guardian learns what to undo before the first action begins.
- *
- * A group that the lease no longer covers expires in two steps:
- * - Soft: it falls silent. A later grant for the same epoch undoes that.
- * - Hard: its resources go down. `lapse-rule.ts` says when, and a group that is silent in time gets much longer.
  *
  * Before a planned stop, a healthy group flushes its data while it still serves (`planned-stop.ts`).
  *
@@ -54,10 +50,12 @@ import { isStorage } from '../../resources/verdict.ts';
 import { type Context, Part } from '../context.ts';
 import { type Effect, type FreezeScope, type GroupContext, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind, Ownership, OwnershipEvent } from '../events.ts';
+import { Cover } from './cover.ts';
 import { GroupChanges } from './group-changes.ts';
+import type { GroupEffect } from './group-effect.ts';
 import type { Handover } from './handover.ts';
 import { comesBackInTime, handoverOf, stayOf } from './handover-rule.ts';
-import { type Grace, type LapseRule, LONGEST_LAPSE_MS, lapseRuleOf } from './lapse-rule.ts';
+import { type LapseRule, LONGEST_LAPSE_MS, lapseRuleOf } from './lapse-rule.ts';
 import { PlannedStop, type StopRequest } from './planned-stop.ts';
 import { type ResourceReport, ResourceReporter } from './resource-report.ts';
 import { ServiceRecord } from './service-record.ts';
@@ -79,16 +77,6 @@ export type OwnedGroupEvent =
   /** The group will be released when the groups that start after it have stopped. */
   | { readonly kind: 'flush-ahead' }
   | { readonly kind: 'turn-to-stop' };
-
-/** `waiting`: no grant has covered the group yet. `grace` null: the group is not silent yet. */
-type Cover =
-  | { readonly kind: 'waiting' | 'covered' | 'over' }
-  | {
-      readonly kind: 'lapsed';
-      readonly sinceMs: Millis;
-      readonly rule: LapseRule;
-      readonly grace: Grace | null;
-    };
 
 /** The commit of a restart's report would slow the restart down. So it waits for the next report, or for this long. */
 const QUICK_RESTART_MS: Millis = 200;
@@ -113,7 +101,7 @@ export class OwnedGroup extends Part<keyof Node> {
   private readonly firstContext: GroupContext;
   private readonly assignedMs: Millis;
   private probesLeft = 0;
-  private cover: Cover = { kind: 'waiting' };
+  private readonly cover: Cover;
   private heldReport: { readonly command: Command; readonly untilMs: Millis } | null = null;
   private readonly plannedStop: PlannedStop;
   private readonly service = new ServiceRecord();
@@ -126,8 +114,6 @@ export class OwnedGroup extends Part<keyof Node> {
   /** Whether the agents can tell the guardian how to freeze the group, and whether the guardian was told to. */
   private guardianFreeze: 'impossible' | 'unwanted' | FreezeScope = 'impossible';
   private restartWithinMs: Millis | null = null;
-  /** The daemon ends as soon as the group is down. */
-  private isLeaving = false;
   /** The daemon may end now: the guardian keeps the group long enough for the next one. */
   isReadyForRestart = false;
 
@@ -172,6 +158,7 @@ export class OwnedGroup extends Part<keyof Node> {
       restarts: policyOf(group.definition).restarts,
       killTimeoutMs: killTimeoutMs(config.timeouts.leaseMs),
     });
+    this.cover = new Cover(node, this.run);
     const revision = inherited ? null : group.revision;
     this.changes = new GroupChanges(this.guard, revision, inherited?.unproven);
     const { dispensable, lastingFailure } = openEditOf(group);
@@ -196,13 +183,13 @@ export class OwnedGroup extends Part<keyof Node> {
     if ('lastedMs' in event) this.service.doubt(now - (event.lastedMs ?? 0));
     switch (event.kind) {
       case 'deadline':
-        if (now >= this.hardMs) this.lose(now);
+        if (now >= this.cover.hardMs) this.follow(this.cover.lose(), now);
         if (now >= (this.heldReport?.untilMs ?? Infinity)) this.sendHeldReport();
         if (now >= this.resources.nextDeadlineMs) this.stepRun(event, now);
         break;
       case 'lease-changed':
-        if (now >= this.hardMs) this.lose(now);
-        else this.followLease(now);
+        if (now >= this.cover.hardMs) this.follow(this.cover.lose(), now);
+        else this.follow(this.cover.followLease(this.lapseRule, now), now);
         break;
       case 'timeouts':
         break;
@@ -239,7 +226,7 @@ export class OwnedGroup extends Part<keyof Node> {
         break;
       case 'leave':
         if (this.isReadyForRestart) break;
-        this.isLeaving = true;
+        this.cover.noteLeaving();
         this.takeShutdownTimeouts(now);
         // All nodes may be shutting down. Other groups could not begin their stop once the majority is gone.
         if (this.lapseRule.isDiskFenced) this.planStop('leave', now);
@@ -255,10 +242,10 @@ export class OwnedGroup extends Part<keyof Node> {
         this.beginStop('', now);
         break;
       case 'torn-down':
-        this.lose(now);
+        this.follow(this.cover.lose(), now);
         break;
       case 'superseded':
-        this.leaveLease();
+        this.effects.push(...this.cover.end());
         this.stepRun(event, now);
         break;
       case 'guarded': {
@@ -315,7 +302,7 @@ export class OwnedGroup extends Part<keyof Node> {
 
   get nextDeadlineMs(): Millis {
     const ownMs = Math.min(this.heldReport?.untilMs ?? Infinity, this.plannedStop.nextDeadlineMs);
-    return Math.min(this.resources.nextDeadlineMs, this.hardMs, ownMs);
+    return Math.min(this.resources.nextDeadlineMs, this.cover.hardMs, ownMs);
   }
 
   /** Whether a `deadline` can change anything. A restart names no deadline of its own. */
@@ -334,7 +321,7 @@ export class OwnedGroup extends Part<keyof Node> {
 
   /** The group waits for its first grant, or for one after a lapse. */
   get lacksLease(): boolean {
-    return this.cover.kind !== 'covered' && this.cover.kind !== 'over';
+    return this.cover.isLacking;
   }
 
   /** Null: no lease of an earlier owner holds the start back. */
@@ -382,25 +369,9 @@ export class OwnedGroup extends Part<keyof Node> {
     return { group: this.run.group, expectedEpoch: this.run.epoch, node: this.context.node };
   }
 
-  private get hardMs(): Millis {
-    if (this.cover.kind !== 'lapsed') return Infinity;
-    const { sinceMs, rule, grace } = this.cover;
-    // What is not adopted cannot stop gracefully, so its stop does not wait long for the lease.
-    if (grace !== null && !this.run.situation.adoption.delaysStop)
-      return sinceMs + rule.renewedWithinMs[grace === 'long' ? this.graceUnder(rule) : grace];
-    const leaseEndMs = rule.usesWholeLease ? this.node.lease.voidedUntilMs(this.run.epoch) : 0;
-    return Math.max(sinceMs + rule.silentWithinMs, leaseEndMs);
-  }
-
-  /** Without the fence of its disk, a group stops only under a lease. A shutdown does not wait minutes for that. */
-  private graceUnder({ isDiskFenced, longestGrace }: LapseRule): Grace {
-    const mayWaitLong = !this.isLeaving && this.run.situation.slots.areOnlyProcesses;
-    return isDiskFenced || mayWaitLong ? longestGrace : 'short';
-  }
-
   /** A policy can change within an epoch, so each use looks the rule up. */
   private get lapseRule(): LapseRule {
-    if (this.cover.kind === 'lapsed') return this.cover.rule;
+    if (this.cover.ruleOfLapse !== null) return this.cover.ruleOfLapse;
     const { replica, config } = this.node;
     const { definition } = groupOf(replica.state, this.ownership.group) ?? this.state;
     return lapseRuleOf(criticalIn(this.context.resources), policyOf(definition), config.timeouts);
@@ -508,17 +479,13 @@ export class OwnedGroup extends Part<keyof Node> {
   }
 
   private inherit(event: OfKind<NodeEvent, 'inherited'>, now: Millis): void {
-    const { serveUntilMs, downByMs } = event;
-    const { state, awaitsDaemon, isExtended, isRepairing, dispensable, idle, changed } =
-      event.handover;
+    const { state, awaitsDaemon, dispensable, idle, changed } = event.handover;
     const adopts = { canFreeze: event.canFreeze === true };
     this.awaitsDaemon = awaitsDaemon;
     this.service.inherit(this.inheritedServiceEndMs(event), now);
     this.stepRun({ kind: 'begin', adopts, dispensable, idle, changed }, now);
     this.stepRun({ kind: 'unmanaged', resources: state.unmanaged }, now);
-    const inherited = { epoch: state.epoch, serveUntilMs, downByMs, isExtended };
-    if (now >= serveUntilMs || isRepairing) this.lapse(now);
-    else this.effects.push({ kind: 'lease', event: { kind: 'inherit', ...inherited } });
+    this.follow(this.cover.inherit(event, this.lapseRule, now), now);
   }
 
   /** The guardian forgets the end of a lease that has lapsed. But its deadline for the kill was counted from there. */
@@ -531,20 +498,18 @@ export class OwnedGroup extends Part<keyof Node> {
 
   /** After a short lapse, a restart may still get its extension. Without that, the leader would move the group. */
   private staysFrozenInRestart(now: Millis): boolean {
-    const { cover, restartWithinMs, node } = this;
-    if (restartWithinMs === null || cover.kind !== 'lapsed' || cover.grace !== 'long') return false;
-    return now >= cover.sinceMs + node.config.timeouts.leaseMs;
+    return this.restartWithinMs !== null && this.cover.isFrozenForLong(now);
   }
 
   private updateHandover(now: Millis): void {
     const { cover, ownership, restartWithinMs, node } = this;
-    const isExtended = node.lease.isExtended && cover.kind === 'covered';
+    const { isExtended } = cover;
     const { isDiskFenced, longestGrace } = this.lapseRule;
     const freezes = this.guardianFreeze !== 'impossible' && longestGrace === 'long';
     const scope = isDiskFenced ? 'behind-fence' : 'completely';
     const isInTime = this.awaitsDaemon && comesBackInTime(node);
     const stay = stayOf(this.run, {
-      isLapsed: cover.kind === 'lapsed',
+      isLapsed: cover.isLapsed,
       isExtended,
       isInTime,
       freezes,
@@ -584,38 +549,16 @@ export class OwnedGroup extends Part<keyof Node> {
     return { context, state, awaitsDaemon, unproven: changes.unprovenNames };
   }
 
-  /** waiting | lapsed -> covered, or covered -> lapsed. If a pause delays the soft step, the hard one waits too. */
-  private followLease(now: Millis): void {
-    const { group, epoch } = this.ownership;
-    const before = this.cover.kind;
-    if (before === 'over' || this.node.lease.covers(epoch, now) === (before === 'covered')) return;
-    if (before === 'covered') {
-      this.lapse(now);
-      return;
+  private follow(effects: readonly GroupEffect[], now: Millis): void {
+    for (const effect of effects) {
+      if (effect.kind === 'run') this.stepRun(effect.event, now);
+      else this.effects.push(effect);
     }
-    this.endGrace();
-    this.cover = { kind: 'covered' };
-    if (before === 'lapsed') this.effects.push(log('warn', `the lease of ${group} is valid again`));
-    this.stepRun({ kind: 'lease', state: before === 'lapsed' ? 'resume' : 'serve' }, now);
-  }
-
-  /** covered -> lapsed, or waiting -> lapsed for a group that is inherited without a lease. */
-  private lapse(now: Millis): void {
-    const rule = this.lapseRule;
-    this.cover = { kind: 'lapsed', sinceMs: now, rule, grace: null };
-    this.effects.push(log('warn', `the lease of ${this.ownership.group} has lapsed`));
-    const facts = { isDiskFenced: rule.isDiskFenced, isLeaving: this.isLeaving };
-    this.stepRun({ kind: 'lease', state: 'suspend', ...facts }, now);
-  }
-
-  private lose(now: Millis): void {
-    this.leaveLease();
-    this.stepRun({ kind: 'lease', state: 'lost' }, now);
   }
 
   private stepRun(event: RunEvent, now: Millis): void {
     for (const effect of this.resources.step(event, now)) this.followRun(effect, now);
-    if (this.run.suspended && this.run.silent) this.beginGrace();
+    this.effects.push(...this.cover.followRun());
     this.reporter.update(this.resources.states());
   }
 
@@ -779,38 +722,12 @@ export class OwnedGroup extends Part<keyof Node> {
   private beginLease(): void {
     const members = Object.values(this.node.replica.state.members);
     const publishTo = members.flatMap(({ member }) => Object.values(member.addresses));
-    this.effects.push({ kind: 'guard', context: this.context, publishTo });
-    const { group, epoch } = this.ownership;
-    this.effects.push({ kind: 'lease', event: { kind: 'add', subject: [group, epoch] } });
+    this.effects.push({ kind: 'guard', context: this.context, publishTo }, ...this.cover.begin());
   }
 
   private endLease(): void {
     this.sendHeldReport();
-    this.leaveLease();
-    this.effects.push({ kind: 'unregister', ...this.ownership });
-  }
-
-  private leaveLease(): void {
-    this.cover = { kind: 'over' };
-    this.effects.push({ kind: 'lease', event: { kind: 'remove', epoch: this.ownership.epoch } });
-  }
-
-  /** The suspended group is silent. So daemon and guardian may wait for a renewal. */
-  private beginGrace(): void {
-    if (this.cover.kind !== 'lapsed' || this.cover.grace !== null) return;
-    const { sinceMs, rule } = this.cover;
-    const grace = this.graceUnder(rule);
-    this.cover = { ...this.cover, grace };
-    const downByMs = sinceMs + rule.renewedWithinMs[grace] + this.node.config.timeouts.teardownMs;
-    const awaits = grace === 'long' && ({ awaitsThaw: true } as const);
-    this.effects.push({ kind: 'frozen', ...this.ownership, downByMs, ...awaits });
-  }
-
-  /** The guardian must know this before a resource resumes. A short grace has ended with the renewal itself. */
-  private endGrace(): void {
-    const { cover } = this;
-    if (cover.kind === 'lapsed' && cover.grace === 'long')
-      this.effects.push({ kind: 'thawed', ...this.ownership });
+    this.effects.push(...this.cover.end(), { kind: 'unregister', ...this.ownership });
   }
 }
 

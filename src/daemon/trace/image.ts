@@ -64,6 +64,7 @@ import { BootReport } from '../members/boot-report.ts';
 import { Members } from '../members/members.ts';
 import { MembershipReconciler } from '../members/membership-reconciler.ts';
 import { RollbackGuard } from '../members/rollback-guard.ts';
+import { Cover } from '../owner/cover.ts';
 import { GroupChanges } from '../owner/group-changes.ts';
 import { LateStops } from '../owner/late-stops.ts';
 import { LocalGroups } from '../owner/local-groups.ts';
@@ -130,6 +131,7 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   StallAges,
   LocalGroups,
   OwnedGroup,
+  Cover,
   PlannedStop,
   ServiceRecord,
   GroupResources,

@@ -113,7 +113,7 @@ export const LEASES: readonly SystemMutant[] = [
   },
   {
     name: 'grace-for-what-is-not-silent',
-    file: owned,
+    file: 'src/daemon/owner/cover.ts',
     find: 'sinceMs + rule.silentWithinMs',
     replace: 'sinceMs + rule.renewedWithinMs.short',
     also: [STOP_IS_NOT_FROZEN],

@@ -16,9 +16,9 @@ const ARMED_FOR_AN_HOUR: Edit = {
     'requestId, serveUntilMs: end.serveUntilMs + 3_600_000, downByMs: end.downByMs + 3_600_000, subjects',
 };
 const NEVER_SUSPENDED: Edit = {
-  file: 'src/daemon/owner/owned-group.ts',
-  find: "if (before === 'over' ||",
-  replace: "if (before === 'over' || this.cover.kind === 'covered' ||",
+  file: 'src/daemon/owner/cover.ts',
+  find: 'isCovered ? [] : this.lapse(rule, now)',
+  replace: '[]',
 };
 const NEVER_SILENCED: Edit = {
   file: 'src/daemon/lease/lease-holder.ts',
