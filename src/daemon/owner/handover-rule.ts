@@ -1,4 +1,5 @@
 /** Decides whether a group would wait for the next daemon, and makes its handover (`handover.ts`). */
+import type { GroupDefinition } from '../../cluster/definition.ts';
 import type { GroupResources } from '../../owner/group-resources.ts';
 import type { GroupRun } from '../../owner/group-run.ts';
 import { isCompletelyUp, restsAfterFailure, servesWithAll } from '../../owner/run-view.ts';
@@ -18,6 +19,11 @@ type Cover = {
   readonly freezes: boolean;
 };
 
+/** This daemon's agents know all that runs of the group. */
+export function isInCharge({ situation: { adoption }, phase }: GroupRun): boolean {
+  return !adoption.isRunning && !adoption.hasFailed && phase !== 'down';
+}
+
 /**
  * The next daemon may adopt a group that is completely up, if the lease leaves it time to come. A group that the
  * guardian can keep frozen leaves it much more time. Null: the guardian tears the group down if this daemon ends.
@@ -36,7 +42,12 @@ export function stayOf(
   return isCompletelyUp(situation) || restsAfterFailure(situation) ? 'serving' : null;
 }
 
-type Facts = Pick<Handover, 'state' | 'awaitsDaemon' | 'isExtended'> & {
+/** How the epoch began. */
+export type Origin = Pick<Handover['state'], 'epoch' | 'reason' | 'previousOwner' | 'foundClean'>;
+
+type Facts = Pick<Handover, 'awaitsDaemon' | 'isExtended'> & {
+  readonly origin: Origin;
+  readonly definition: GroupDefinition;
   readonly context: GroupContext;
   readonly stay: Stay;
   readonly unproven: readonly string[];
@@ -44,7 +55,7 @@ type Facts = Pick<Handover, 'state' | 'awaitsDaemon' | 'isExtended'> & {
 
 export function handoverOf(
   { definitions, unmanaged, inheritance }: GroupResources,
-  { context, state, stay, unproven, awaitsDaemon, isExtended }: Facts,
+  { context, origin, definition, stay, unproven, awaitsDaemon, isExtended }: Facts,
 ): Handover {
   const { node, nodeNumber, uniqueName, volumeDirectories } = context;
   return {
@@ -52,7 +63,7 @@ export function handoverOf(
     nodeNumber,
     ...(uniqueName !== undefined && { uniqueName }),
     ...(volumeDirectories && { volumeDirectories }),
-    state: { ...state, definition: { ...state.definition, resources: definitions }, unmanaged },
+    state: { definition: { ...definition, resources: definitions }, ...origin, unmanaged },
     ...inheritance,
     ...(unproven.length > 0 && { unproven }),
     awaitsDaemon,

@@ -11,7 +11,7 @@
  *
  * Operators may change its definition, or restart and reload a resource, within the epoch (`group-changes.ts`).
  *
- * For a restart, the group leaves a `handover.ts`. The next daemon follows `owner/adoption.ts`.
+ * For a restart, the group leaves a handover (`group-handover.ts`). The next daemon follows `owner/adoption.ts`.
  *
  * Reference: src/lease/README.md, "Ownership and lease" and "Restart and disarm".
  */
@@ -19,6 +19,7 @@
 import { asStoppedAtShutdown } from '../../cluster/bare-timeouts.ts';
 import type { Command, CommandOf } from '../../cluster/command.ts';
 import { criticalIn } from '../../cluster/critical.ts';
+import type { GroupDefinition } from '../../cluster/definition.ts';
 import { withNeeds } from '../../cluster/dependencies.ts';
 import { uniqueNameOf } from '../../cluster/identity.ts';
 import { recordAbout } from '../../cluster/issued-keys.ts';
@@ -36,7 +37,6 @@ import { volumeDirectoriesOf } from '../../cluster/volume-queries.ts';
 import { ROUND_MS, SILENT_ROUNDS } from '../../detector/client-network.ts';
 import type { OwnerWait } from '../../detector/heartbeat.ts';
 import { assert, assertDefined } from '../../lib/assert.ts';
-import { isEqual } from '../../lib/equal.ts';
 import { OWNER_RESTARTED } from '../../lib/give-back.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { GroupResources } from '../../owner/group-resources.ts';
@@ -48,13 +48,14 @@ import { beforeStopMs, killTimeoutMs } from '../../planner/stop-budget.ts';
 import { classOf } from '../../resources/manifests.ts';
 import { isStorage } from '../../resources/verdict.ts';
 import { type Context, Part } from '../context.ts';
-import { type Effect, type FreezeScope, type GroupContext, log, report } from '../effects.ts';
+import { type Effect, type GroupContext, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind, Ownership, OwnershipEvent } from '../events.ts';
 import { Cover } from './cover.ts';
 import { GroupChanges } from './group-changes.ts';
 import type { GroupEffect } from './group-effect.ts';
+import { GroupHandover } from './group-handover.ts';
 import type { Handover } from './handover.ts';
-import { comesBackInTime, handoverOf, stayOf } from './handover-rule.ts';
+import { isInCharge } from './handover-rule.ts';
 import { type LapseRule, LONGEST_LAPSE_MS, lapseRuleOf } from './lapse-rule.ts';
 import { PlannedStop, type StopRequest } from './planned-stop.ts';
 import { type ResourceReport, ResourceReporter } from './resource-report.ts';
@@ -105,17 +106,9 @@ export class OwnedGroup extends Part<keyof Node> {
   private heldReport: { readonly command: Command; readonly untilMs: Millis } | null = null;
   private readonly plannedStop: PlannedStop;
   private readonly service = new ServiceRecord();
-  private state: Handover['state'];
-  /** A resource has begun or ended since, so the agents' notes in the handover are out of date. */
-  private isHandoverStale = false;
-  private awaitsDaemon: boolean;
-  /** What the guardian was told last. */
-  private handover: Handover | null = null;
-  /** Whether the agents can tell the guardian how to freeze the group, and whether the guardian was told to. */
-  private guardianFreeze: 'impossible' | 'unwanted' | FreezeScope = 'impossible';
-  private restartWithinMs: Millis | null = null;
-  /** The daemon may end now: the guardian keeps the group long enough for the next one. */
-  isReadyForRestart = false;
+  private readonly handover: GroupHandover;
+  /** As of the last edit that this owner has taken. */
+  private definition: GroupDefinition;
 
   /** `inherited` says what the replica of a new daemon does not know yet. */
   constructor(node: Node, group: GroupState, now: Millis, inherited?: Handover) {
@@ -141,9 +134,8 @@ export class OwnedGroup extends Part<keyof Node> {
     // A part of the group may lack an address, and could not probe it. Once it serves, no later epoch waits.
     const shortWaitMs = group.epochUpTo === undefined ? group.shortWaitMs : undefined;
     this.shortWaitEndMs = shortWaitMs === undefined ? null : now + shortWaitMs;
-    const { definition, epoch, reason, previousOwner, foundClean, unmanaged } = group;
-    this.state = { definition, epoch, reason, previousOwner, foundClean, unmanaged };
-    this.awaitsDaemon = comesBackInTime(node);
+    const { definition, epoch, reason, previousOwner, foundClean } = group;
+    this.definition = definition;
     assert(nodeNumber > 0, 'an owner is a member');
     this.resources = new GroupResources({
       ...this.ownership,
@@ -159,6 +151,12 @@ export class OwnedGroup extends Part<keyof Node> {
       killTimeoutMs: killTimeoutMs(config.timeouts.leaseMs),
     });
     this.cover = new Cover(node, this.run);
+    this.handover = new GroupHandover(node, {
+      resources: this.resources,
+      cover: this.cover,
+      origin: { epoch, reason, previousOwner, foundClean },
+      awaitsDaemon: inherited?.awaitsDaemon,
+    });
     const revision = inherited ? null : group.revision;
     this.changes = new GroupChanges(this.guard, revision, inherited?.unproven);
     const { dispensable, lastingFailure } = openEditOf(group);
@@ -218,7 +216,7 @@ export class OwnedGroup extends Part<keyof Node> {
         this.inherit(event, now);
         break;
       case 'restart':
-        this.restartWithinMs = event.withinMs;
+        this.handover.announceRestart(event.withinMs);
         this.stepRun({ kind: 'daemon-restarts' }, now);
         break;
       case 'stop':
@@ -250,8 +248,8 @@ export class OwnedGroup extends Part<keyof Node> {
         break;
       case 'guarded': {
         const { secretHash, canFreeze } = event;
-        if (canFreeze) this.guardianFreeze = 'unwanted';
-        const awaits = this.awaitsDaemon && ({ awaitsDaemon: true } as const);
+        if (canFreeze) this.handover.noteCanFreeze(true);
+        const awaits = this.handover.awaitsDaemon && ({ awaitsDaemon: true } as const);
         return [report({ kind: 'teardown-hash', ...this.guard, secretHash, ...awaits })];
       }
       case 'reach-changed':
@@ -259,7 +257,7 @@ export class OwnedGroup extends Part<keyof Node> {
         this.service.doubt(now - SILENT_ROUNDS * ROUND_MS);
         break;
       case 'unfreezable':
-        this.guardianFreeze = 'impossible';
+        this.handover.noteCanFreeze(false);
         break;
       case 'health': {
         const { resource, code, detail } = event;
@@ -277,8 +275,8 @@ export class OwnedGroup extends Part<keyof Node> {
         if (event.verb === 'start' && event.end.ok) this.measureStart(event.resource, event.end);
         if (event.verb === 'stop' && event.end.ok) this.logRemark(event.resource, event.end);
         this.effects.push({ kind: 'update-teardown', ...this.ownership });
-        this.isHandoverStale ||=
-          event.verb !== 'suspend' && event.verb !== 'resume' && event.verb !== 'repair';
+        if (event.verb !== 'suspend' && event.verb !== 'resume' && event.verb !== 'repair')
+          this.handover.noteChange();
         this.stepRun(event, now);
         break;
       case 'unmanaged': {
@@ -290,10 +288,9 @@ export class OwnedGroup extends Part<keyof Node> {
         this.stepRun(event, now);
     }
     // A daemon that is about to end leaves an edit to the next one.
-    if (this.isInCharge && !this.isReadyForRestart) this.followOperators(now);
+    if (isInCharge(this.run) && !this.isReadyForRestart) this.followOperators(now);
     this.limitPlannedStop(now);
-    if (this.isInCharge) this.updateHandover(now);
-    if (this.isAdopting) this.isReadyForRestart = this.staysFrozenInRestart(now);
+    this.updateHandover(now);
     // The daemon may end at any moment now, and a stop would be cut short. The next daemon stops the group.
     if (this.isReadyForRestart) this.effects.push(...this.plannedStop.end('', now));
     this.recordService(now);
@@ -307,16 +304,21 @@ export class OwnedGroup extends Part<keyof Node> {
 
   /** Whether a `deadline` can change anything. A restart names no deadline of its own. */
   isDue(now: Millis): boolean {
-    return now >= this.nextDeadlineMs || this.restartWithinMs !== null;
+    return now >= this.nextDeadlineMs || this.handover.isRestartAnnounced;
   }
 
   /** The group serves, and only an event can change that. */
   get isSteady(): boolean {
-    if (this.restartWithinMs !== null || this.nextDeadlineMs !== Infinity) return false;
+    if (this.handover.isRestartAnnounced || this.nextDeadlineMs !== Infinity) return false;
     return (
       isCompletelyUp(this.run.situation) &&
       this.resources.states().every(({ state }) => state === 'started')
     );
+  }
+
+  /** The daemon may end now: the guardian keeps the group long enough for the next one. */
+  get isReadyForRestart(): boolean {
+    return this.handover.isReadyForRestart;
   }
 
   /** The group waits for its first grant, or for one after a lapse. */
@@ -358,12 +360,6 @@ export class OwnedGroup extends Part<keyof Node> {
     return withNeeds(this.resources.definitions, stalled).some(({ name }) => name === resource);
   }
 
-  /** This daemon's agents know all that runs of the group. */
-  private get isInCharge(): boolean {
-    const { adoption } = this.run.situation;
-    return !adoption.isRunning && !adoption.hasFailed && this.run.phase !== 'down';
-  }
-
   /** The fields with which a report names this epoch. */
   private get guard() {
     return { group: this.run.group, expectedEpoch: this.run.epoch, node: this.context.node };
@@ -372,9 +368,13 @@ export class OwnedGroup extends Part<keyof Node> {
   /** A policy can change within an epoch, so each use looks the rule up. */
   private get lapseRule(): LapseRule {
     if (this.cover.ruleOfLapse !== null) return this.cover.ruleOfLapse;
-    const { replica, config } = this.node;
-    const { definition } = groupOf(replica.state, this.ownership.group) ?? this.state;
-    return lapseRuleOf(criticalIn(this.context.resources), policyOf(definition), config.timeouts);
+    const policy = policyOf(this.newestDefinition);
+    return lapseRuleOf(criticalIn(this.context.resources), policy, this.node.config.timeouts);
+  }
+
+  /** The log may have an edit that this owner has not taken yet. The replica of a new daemon may lack the group. */
+  private get newestDefinition(): GroupDefinition {
+    return groupOf(this.node.replica.state, this.ownership.group)?.definition ?? this.definition;
   }
 
   /** A flush only pays while clients are served. Otherwise it would prolong their outage. */
@@ -382,7 +382,7 @@ export class OwnedGroup extends Part<keyof Node> {
     const isAiling = criticalIn(this.context.resources).some(({ name }) =>
       this.reporter.isAiling(name),
     );
-    return isCompletelyUp(this.run.situation) && this.isInCharge && !isAiling;
+    return isCompletelyUp(this.run.situation) && isInCharge(this.run) && !isAiling;
   }
 
   private followOperators(now: Millis): void {
@@ -398,7 +398,7 @@ export class OwnedGroup extends Part<keyof Node> {
 
   private takeShutdownTimeouts(now: Millis): void {
     const { committed } = this;
-    if (committed === null || !this.isInCharge) return;
+    if (committed === null || !isInCharge(this.run)) return;
     const patient = asStoppedAtShutdown(this.node.replica.state, committed);
     if (patient !== committed) this.edit(patient, now);
   }
@@ -409,8 +409,8 @@ export class OwnedGroup extends Part<keyof Node> {
     const resources = withTimeToStart(configured, group);
     this.changes.revision = group.revision;
     this.reporter.follow(resources);
-    this.state = { ...this.state, definition };
-    this.isHandoverStale = true;
+    this.definition = definition;
+    this.handover.noteChange();
     if (this.run.hasServed) this.changes.doubtNewProbes(this.resources.definitions, resources);
     if (group.edit !== undefined) {
       this.context = { ...this.context, newAddresses: newAddressesOf(group) };
@@ -438,9 +438,8 @@ export class OwnedGroup extends Part<keyof Node> {
       this.beginStop('', now);
       return;
     }
-    const { definition } = groupOf(this.node.replica.state, this.ownership.group) ?? this.state;
     const isNew = this.plannedStop.request === null;
-    this.plannedStop.ask({ trigger, byMs: now + beforeStopMs(definition) });
+    this.plannedStop.ask({ trigger, byMs: now + beforeStopMs(this.newestDefinition) });
     if (isNew) this.beginFlush(now);
   }
 
@@ -479,9 +478,8 @@ export class OwnedGroup extends Part<keyof Node> {
   }
 
   private inherit(event: OfKind<NodeEvent, 'inherited'>, now: Millis): void {
-    const { state, awaitsDaemon, dispensable, idle, changed } = event.handover;
+    const { state, dispensable, idle, changed } = event.handover;
     const adopts = { canFreeze: event.canFreeze === true };
-    this.awaitsDaemon = awaitsDaemon;
     this.service.inherit(this.inheritedServiceEndMs(event), now);
     this.stepRun({ kind: 'begin', adopts, dispensable, idle, changed }, now);
     this.stepRun({ kind: 'unmanaged', resources: state.unmanaged }, now);
@@ -496,57 +494,14 @@ export class OwnedGroup extends Part<keyof Node> {
     return serveUntilMs > 0 ? serveUntilMs : downByMs - leaseMs;
   }
 
-  /** After a short lapse, a restart may still get its extension. Without that, the leader would move the group. */
-  private staysFrozenInRestart(now: Millis): boolean {
-    return this.restartWithinMs !== null && this.cover.isFrozenForLong(now);
-  }
-
   private updateHandover(now: Millis): void {
-    const { cover, ownership, restartWithinMs, node } = this;
-    const { isExtended } = cover;
-    const { isDiskFenced, longestGrace } = this.lapseRule;
-    const freezes = this.guardianFreeze !== 'impossible' && longestGrace === 'long';
-    const scope = isDiskFenced ? 'behind-fence' : 'completely';
-    const isInTime = this.awaitsDaemon && comesBackInTime(node);
-    const stay = stayOf(this.run, {
-      isLapsed: cover.isLapsed,
-      isExtended,
-      isInTime,
-      freezes,
-    });
-    const hasTime = restartWithinMs !== null && node.lease.remainingMs(now) > restartWithinMs / 2;
-    this.isReadyForRestart =
-      stay === 'frozen'
-        ? this.staysFrozenInRestart(now)
-        : stay !== null && this.staysUp && isExtended && node.lease.isSettled && hasTime;
-    const before = this.handover;
-    this.handover = stay && handoverOf(this.resources, { ...this.handoverFacts, isExtended, stay });
-    const { handover } = this;
-    if (handover === null) {
-      // The guardian must know this before an action changes a resource.
-      if (before !== null) this.effects.unshift({ kind: 'handover', ...ownership, handover });
-      return;
-    }
-    const isKnown = !this.isHandoverStale && isEqual(handover, before);
-    if (isKnown && (freezes ? scope : null) === this.toldFreeze) return;
-    if (this.guardianFreeze !== 'impossible') this.guardianFreeze = freezes ? scope : 'unwanted';
-    this.isHandoverStale = false;
-    this.effects.push({
-      kind: 'handover',
-      ...ownership,
-      handover,
-      ...(freezes && { freezes: scope }),
-    });
-  }
-
-  private get toldFreeze(): FreezeScope | null {
-    const { guardianFreeze } = this;
-    return guardianFreeze === 'impossible' || guardianFreeze === 'unwanted' ? null : guardianFreeze;
-  }
-
-  private get handoverFacts() {
-    const { context, state, awaitsDaemon, changes } = this;
-    return { context, state, awaitsDaemon, unproven: changes.unprovenNames };
+    const { context, definition, lapseRule: rule, staysUp } = this;
+    const unproven = this.changes.unprovenNames;
+    const news = this.handover.update({ context, definition, unproven, rule, staysUp }, now);
+    if (news === null) return;
+    // The guardian must know of a withdrawal before an action changes a resource.
+    if (news.handover === null) this.effects.unshift(news);
+    else this.effects.push(news);
   }
 
   private follow(effects: readonly GroupEffect[], now: Millis): void {
@@ -580,7 +535,7 @@ export class OwnedGroup extends Part<keyof Node> {
     switch (effect.kind) {
       case 'redefined':
         this.context = { ...this.context, resources: effect.resources };
-        this.isHandoverStale = true;
+        this.handover.noteChange();
         effects.push({ kind: 'redefine', context: this.context });
         break;
       case 'adopted':
@@ -591,7 +546,6 @@ export class OwnedGroup extends Part<keyof Node> {
         break;
       case 'adoption-failed': {
         const facts = { group: ownership.group, code: OWNER_RESTARTED, detail: effect.detail };
-        this.isReadyForRestart = false;
         effects.push(
           { kind: 'tear-down', ...ownership },
           log('warn', 'the group needs a new start', facts),

@@ -66,6 +66,7 @@ import { MembershipReconciler } from '../members/membership-reconciler.ts';
 import { RollbackGuard } from '../members/rollback-guard.ts';
 import { Cover } from '../owner/cover.ts';
 import { GroupChanges } from '../owner/group-changes.ts';
+import { GroupHandover } from '../owner/group-handover.ts';
 import { LateStops } from '../owner/late-stops.ts';
 import { LocalGroups } from '../owner/local-groups.ts';
 import { OwnedGroup } from '../owner/owned-group.ts';
@@ -132,6 +133,7 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   LocalGroups,
   OwnedGroup,
   Cover,
+  GroupHandover,
   PlannedStop,
   ServiceRecord,
   GroupResources,
