@@ -1,17 +1,15 @@
 /**
- * One group that this node owns, in one epoch. It joins three things:
+ * One group that this node owns, in one epoch. It joins the group's resources (`owner/group-resources.ts`), which say
+ * what starts or stops next, to the rest of the daemon. It passes each event to them or to one of these parts, and
+ * turns what they ask for into effects:
  *
- * - Its resources say what starts or stops next (`owner/group-resources.ts`).
- * - The node's lease says whether clients may see the group (`cover.ts`).
- * - The guardian tears the group down if this process cannot.
+ * - `cover.ts`: the group's lease, and its expiry.
+ * - `group-handover.ts`: what the guardian keeps for the next daemon, which follows `owner/adoption.ts`.
+ * - `planned-stop.ts`: the flush of a healthy group before its stop.
+ * - `group-changes.ts`: the edits, restarts and reloads that operators order within the epoch.
+ * - `service-record.ts` and `resource-report.ts`: what the history and the heartbeats say about the group.
  *
- * The guardian learns what to undo before the first action begins.
- *
- * Before a planned stop, a healthy group flushes its data while it still serves (`planned-stop.ts`).
- *
- * Operators may change its definition, or restart and reload a resource, within the epoch (`group-changes.ts`).
- *
- * For a restart, the group leaves a handover (`group-handover.ts`). The next daemon follows `owner/adoption.ts`.
+ * The guardian tears the group down if this process cannot. It learns what to undo before the first action begins.
  *
  * Reference: src/lease/README.md, "Ownership and lease" and "Restart and disarm".
  */
@@ -34,7 +32,6 @@ import { isUnproven } from '../../cluster/rollback.ts';
 import type { GroupState } from '../../cluster/state.ts';
 import { runDefinition } from '../../cluster/up-to.ts';
 import { volumeDirectoriesOf } from '../../cluster/volume-queries.ts';
-import { ROUND_MS, SILENT_ROUNDS } from '../../detector/client-network.ts';
 import type { OwnerWait } from '../../detector/heartbeat.ts';
 import { assert, assertDefined } from '../../lib/assert.ts';
 import { OWNER_RESTARTED } from '../../lib/give-back.ts';
@@ -44,7 +41,7 @@ import type { GroupRun } from '../../owner/group-run.ts';
 import type { ActionEnd, Inheritance, RunEffect, RunEvent } from '../../owner/run-types.ts';
 import { isCompletelyUp } from '../../owner/run-view.ts';
 import { withTimeToStart } from '../../owner/start-time.ts';
-import { beforeStopMs, killTimeoutMs } from '../../planner/stop-budget.ts';
+import { killTimeoutMs } from '../../planner/stop-budget.ts';
 import { classOf } from '../../resources/manifests.ts';
 import { isStorage } from '../../resources/verdict.ts';
 import { type Context, Part } from '../context.ts';
@@ -56,10 +53,15 @@ import type { GroupEffect } from './group-effect.ts';
 import { GroupHandover } from './group-handover.ts';
 import type { Handover } from './handover.ts';
 import { isInCharge } from './handover-rule.ts';
-import { type LapseRule, LONGEST_LAPSE_MS, lapseRuleOf } from './lapse-rule.ts';
-import { PlannedStop, type StopRequest } from './planned-stop.ts';
+import { type LapseRule, lapseRuleOf } from './lapse-rule.ts';
+import { PlannedStop } from './planned-stop.ts';
 import { type ResourceReport, ResourceReporter } from './resource-report.ts';
-import { ServiceRecord } from './service-record.ts';
+import {
+  inheritedServiceEndMs,
+  resumedReport,
+  ServiceRecord,
+  serviceFactsOf,
+} from './service-record.ts';
 import type { Departure } from './stop-turns.ts';
 
 type Node = Context<
@@ -129,7 +131,6 @@ export class OwnedGroup extends Part<keyof Node> {
       ...(!inherited && { newAddresses: newAddressesOf(group) }),
     };
     this.firstContext = this.context;
-    this.plannedStop = new PlannedStop(this.ownership.group);
     this.assignedMs = now;
     // A part of the group may lack an address, and could not probe it. Once it serves, no later epoch waits.
     const shortWaitMs = group.epochUpTo === undefined ? group.shortWaitMs : undefined;
@@ -157,6 +158,7 @@ export class OwnedGroup extends Part<keyof Node> {
       origin: { epoch, reason, previousOwner, foundClean },
       awaitsDaemon: inherited?.awaitsDaemon,
     });
+    this.plannedStop = new PlannedStop(this.resources, this.reporter);
     const revision = inherited ? null : group.revision;
     this.changes = new GroupChanges(this.guard, revision, inherited?.unproven);
     const { dispensable, lastingFailure } = openEditOf(group);
@@ -228,16 +230,16 @@ export class OwnedGroup extends Part<keyof Node> {
         this.takeShutdownTimeouts(now);
         // All nodes may be shutting down. Other groups could not begin their stop once the majority is gone.
         if (this.lapseRule.isDiskFenced) this.planStop('leave', now);
-        else this.beginStop('', now);
+        else this.follow(this.plannedStop.beginStop('', now), now);
         break;
       case 'flush-ahead':
-        if (this.isWorthFlushing) this.beginFlush(now);
+        this.effects.push(...this.plannedStop.flushAhead(this.context, now));
         break;
       case 'flushed':
         this.effects.push(...this.plannedStop.endFlush(event.detail, now));
         break;
       case 'turn-to-stop':
-        this.beginStop('', now);
+        this.follow(this.plannedStop.beginStop('', now), now);
         break;
       case 'torn-down':
         this.follow(this.cover.lose(), now);
@@ -253,8 +255,7 @@ export class OwnedGroup extends Part<keyof Node> {
         return [report({ kind: 'teardown-hash', ...this.guard, secretHash, ...awaits })];
       }
       case 'reach-changed':
-        // If `recordService` now finds this node cut off, the silence has begun this long ago.
-        this.service.doubt(now - SILENT_ROUNDS * ROUND_MS);
+        this.service.doubtReach(now);
         break;
       case 'unfreezable':
         this.handover.noteCanFreeze(false);
@@ -289,7 +290,7 @@ export class OwnedGroup extends Part<keyof Node> {
     }
     // A daemon that is about to end leaves an edit to the next one.
     if (isInCharge(this.run) && !this.isReadyForRestart) this.followOperators(now);
-    this.limitPlannedStop(now);
+    this.follow(this.plannedStop.limit(this.context, now), now);
     this.updateHandover(now);
     // The daemon may end at any moment now, and a stop would be cut short. The next daemon stops the group.
     if (this.isReadyForRestart) this.effects.push(...this.plannedStop.end('', now));
@@ -335,14 +336,12 @@ export class OwnedGroup extends Part<keyof Node> {
 
   /** The group starts or serves, and is not about to stop because this daemon ends. */
   get staysUp(): boolean {
-    return this.run.runs && this.plannedStop.request?.trigger !== 'leave';
+    return this.run.runs && !this.plannedStop.isLeaving;
   }
 
   /** Null: the group is not on its way to a graceful stop. */
   get departure(): Departure | null {
-    if (this.run.phase === 'stopping') return 'stopping';
-    if (this.plannedStop.isFlushing) return 'flushing';
-    return this.plannedStop.awaitsTurn ? 'awaits-turn' : null;
+    return this.plannedStop.departure;
   }
 
   get isAdopting(): boolean {
@@ -375,14 +374,6 @@ export class OwnedGroup extends Part<keyof Node> {
   /** The log may have an edit that this owner has not taken yet. The replica of a new daemon may lack the group. */
   private get newestDefinition(): GroupDefinition {
     return groupOf(this.node.replica.state, this.ownership.group)?.definition ?? this.definition;
-  }
-
-  /** A flush only pays while clients are served. Otherwise it would prolong their outage. */
-  private get isWorthFlushing(): boolean {
-    const isAiling = criticalIn(this.context.resources).some(({ name }) =>
-      this.reporter.isAiling(name),
-    );
-    return isCompletelyUp(this.run.situation) && isInCharge(this.run) && !isAiling;
   }
 
   private followOperators(now: Millis): void {
@@ -433,41 +424,9 @@ export class OwnedGroup extends Part<keyof Node> {
     this.effects.push(report(this.changes.orderDone(resource, orderId, failure)));
   }
 
-  private planStop(trigger: StopRequest['trigger'], now: Millis): void {
-    if (!this.isWorthFlushing) {
-      this.beginStop('', now);
-      return;
-    }
-    const isNew = this.plannedStop.request === null;
-    this.plannedStop.ask({ trigger, byMs: now + beforeStopMs(this.newestDefinition) });
-    if (isNew) this.beginFlush(now);
-  }
-
-  private beginFlush(now: Millis): void {
-    const leftOut = this.resources
-      .states()
-      .flatMap(({ name, state, unmanaged, isOptional }) =>
-        isOptional || unmanaged || state !== 'started' ? name : [],
-      );
-    this.effects.push(...this.plannedStop.beginFlush(this.context, leftOut, now));
-  }
-
-  /** Follows each event, because the run must first learn of the trouble that ends a flush. */
-  private limitPlannedStop(now: Millis): void {
-    const { plannedStop } = this;
-    const { request } = plannedStop;
-    if (request === null && !plannedStop.isFlushing) return;
-    this.effects.push(...plannedStop.limitFlush(now));
-    if (this.isWorthFlushing) {
-      if (now >= (request?.byMs ?? Infinity)) this.beginStop('it takes too long', now);
-    } else if (request === null) this.effects.push(...plannedStop.end('', now));
-    else this.beginStop('the group is no longer healthy', now);
-  }
-
-  /** `detail` says why a flush that still runs is cut short. */
-  private beginStop(detail: string, now: Millis): void {
-    this.effects.push(...this.plannedStop.end(detail, now));
-    this.stepRun({ kind: 'stop' }, now);
+  private planStop(trigger: 'release' | 'leave', now: Millis): void {
+    const facts = { context: this.context, definition: this.newestDefinition };
+    this.follow(this.plannedStop.ask(trigger, facts, now), now);
   }
 
   /** A dark owner whose daemon stalls does not fall silent. Its kernel then answers for the address. */
@@ -480,18 +439,10 @@ export class OwnedGroup extends Part<keyof Node> {
   private inherit(event: OfKind<NodeEvent, 'inherited'>, now: Millis): void {
     const { state, dispensable, idle, changed } = event.handover;
     const adopts = { canFreeze: event.canFreeze === true };
-    this.service.inherit(this.inheritedServiceEndMs(event), now);
+    this.service.inherit(inheritedServiceEndMs(event, this.node.config.timeouts), now);
     this.stepRun({ kind: 'begin', adopts, dispensable, idle, changed }, now);
     this.stepRun({ kind: 'unmanaged', resources: state.unmanaged }, now);
     this.follow(this.cover.inherit(event, this.lapseRule, now), now);
-  }
-
-  /** The guardian forgets the end of a lease that has lapsed. But its deadline for the kill was counted from there. */
-  private inheritedServiceEndMs(event: OfKind<NodeEvent, 'inherited'>): Millis {
-    const { serveUntilMs, downByMs, graceEndMs } = event;
-    const { leaseMs, teardownMs } = this.node.config.timeouts;
-    if (graceEndMs !== undefined) return graceEndMs - LONGEST_LAPSE_MS - teardownMs;
-    return serveUntilMs > 0 ? serveUntilMs : downByMs - leaseMs;
   }
 
   private updateHandover(now: Millis): void {
@@ -638,26 +589,10 @@ export class OwnedGroup extends Part<keyof Node> {
     else this.effects.push(report(command));
   }
 
-  /** Tells the history of an interruption that has just ended. */
   private recordService(now: Millis): void {
-    const { run } = this;
-    const { adoption, change } = run.situation;
-    const isUp = adoption.isRunning ? run.runs && !adoption.isFrozen : run.phase === 'serving';
-    const isStalled =
-      this.resourceReport.stalled !== undefined ||
-      this.node.detection.isCutOffFromClients(this.ownership.group, now);
-    const isHindered = run.suspended || run.isRepairing || isStalled;
-    const facts = {
-      serves: isUp && !isHindered,
-      isPlanned: change.isOpen,
-      leasedUntilMs: this.node.lease.lastValidMs(now),
-    };
-    const ended = this.service.observe(facts, now);
+    const ended = this.service.observe(serviceFactsOf(this.node, this, now), now);
     if (ended === null || this.node.replica.state.level < OUTAGE_LEVEL) return;
-    const lastedMs = Math.round(ended.lastedMs);
-    const interruption = { ...ended, lastedMs, unservedMs: lastedMs };
-    const { node } = this.context;
-    this.effects.push(report({ kind: 'resumed', ...this.ownership, node, ...interruption }));
+    this.effects.push(resumedReport(this.context, ended));
   }
 
   private dated(command: CommandOf<'stopped'>, now: Millis): Command {

@@ -4,8 +4,8 @@
  * The applications go first, because they write into the file systems. Clients keep writing meanwhile. So a slow round
  * is followed by another one, which is quicker because it only covers the time of the last one.
  *
- * A flush runs beside the executor and its monitors. Nothing depends on its success, and `owner/owned-group.ts` ends it
- * when it takes too long.
+ * A flush runs beside the executor and its monitors. Nothing depends on its success, and `owner/planned-stop.ts`
+ * ends it when it takes too long.
  */
 import type { ResourceClass, ResourceDefinition } from '../../../cluster/definition.ts';
 import { WITHDRAWN } from '../../../lib/clock.ts';
