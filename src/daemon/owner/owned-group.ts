@@ -19,19 +19,15 @@ import type { Command, CommandOf } from '../../cluster/command.ts';
 import { criticalIn } from '../../cluster/critical.ts';
 import type { GroupDefinition } from '../../cluster/definition.ts';
 import { withNeeds } from '../../cluster/dependencies.ts';
-import { uniqueNameOf } from '../../cluster/identity.ts';
-import { recordAbout } from '../../cluster/issued-keys.ts';
 import { OUTAGE_LEVEL } from '../../cluster/level.ts';
 import { newAddressesOf } from '../../cluster/new-addresses.ts';
 import { openEditOf } from '../../cluster/open-edit.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
 import { policyOf } from '../../cluster/policy.ts';
-import { leftBehind } from '../../cluster/predecessor.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import { isUnproven } from '../../cluster/rollback.ts';
 import type { GroupState } from '../../cluster/state.ts';
 import { runDefinition } from '../../cluster/up-to.ts';
-import { volumeDirectoriesOf } from '../../cluster/volume-queries.ts';
 import type { OwnerWait } from '../../detector/heartbeat.ts';
 import { assert, assertDefined } from '../../lib/assert.ts';
 import { OWNER_RESTARTED } from '../../lib/give-back.ts';
@@ -49,6 +45,7 @@ import { type Effect, type GroupContext, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind, Ownership, OwnershipEvent } from '../events.ts';
 import { Cover } from './cover.ts';
 import { GroupChanges } from './group-changes.ts';
+import { contextOf, ownersContextOf } from './group-context.ts';
 import type { GroupEffect } from './group-effect.ts';
 import { GroupHandover } from './group-handover.ts';
 import type { Handover } from './handover.ts';
@@ -104,8 +101,8 @@ export class OwnedGroup extends Part<keyof Node> {
   private readonly firstContext: GroupContext;
   private readonly assignedMs: Millis;
   private probesLeft = 0;
-  private readonly cover: Cover;
   private heldReport: { readonly command: Command; readonly untilMs: Millis } | null = null;
+  private readonly cover: Cover;
   private readonly plannedStop: PlannedStop;
   private readonly service = new ServiceRecord();
   private readonly handover: GroupHandover;
@@ -118,18 +115,9 @@ export class OwnedGroup extends Part<keyof Node> {
     const { config, incarnation, bootId } = node;
     this.ownership = { group: group.definition.group, epoch: group.epoch };
     const configured = contextOf(node, group);
-    const resources = withTimeToStart(configured.resources, group);
+    this.context = ownersContextOf(configured, group, inherited);
+    const { resources, nodeNumber } = this.context;
     this.reporter = new ResourceReporter(configured.resources, resources);
-    const { nodeNumber, uniqueName, volumeDirectories } = inherited ?? configured;
-    this.context = {
-      ...configured,
-      nodeNumber,
-      ...(uniqueName !== undefined && { uniqueName }),
-      ...(volumeDirectories && { volumeDirectories }),
-      resources,
-      ...(inherited ? { clean: group.foundClean } : leftBehind(group)),
-      ...(!inherited && { newAddresses: newAddressesOf(group) }),
-    };
     this.firstContext = this.context;
     this.assignedMs = now;
     // A part of the group may lack an address, and could not probe it. Once it serves, no later epoch waits.
@@ -618,27 +606,4 @@ export class OwnedGroup extends Part<keyof Node> {
     this.sendHeldReport();
     this.effects.push(...this.cover.end(), { kind: 'unregister', ...this.ownership });
   }
-}
-
-/** What the agents on this node are told about a group. It assumes nothing about earlier owners. */
-export function contextOf(
-  { config, replica }: Context<'config' | 'replica'>,
-  group: GroupState,
-): GroupContext {
-  const { identity, issuedKeys } = replica.state;
-  return {
-    group: group.definition.group,
-    node: config.node,
-    nodeNumber: replica.state.members[config.node]?.member.number ?? 0,
-    clusterId: config.clusterId,
-    ...(identity !== undefined && { uniqueName: uniqueNameOf(replica.state) }),
-    ...(issuedKeys && { issuedKeys: recordAbout(issuedKeys, group.definition) }),
-    epoch: group.epoch,
-    reason: group.reason,
-    previousOwner: group.previousOwner,
-    resources: resolveGroup(group.definition, config.node).resources,
-    ...volumeDirectoriesOf(replica.state, group.definition),
-    predecessorFenced: false,
-    lastEpoch: replica.state.lastEpoch,
-  };
 }

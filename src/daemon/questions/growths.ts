@@ -19,7 +19,7 @@ import { type GrowthStep, resourcesToGrow, StackGrower } from '../../resources/s
 import { LINUX } from '../../resources/storage/host.ts';
 import type { NodeContext } from '../context.ts';
 import type { OfKind } from '../events.ts';
-import { contextOf } from '../owner/owned-group.ts';
+import { contextOf } from '../owner/group-context.ts';
 
 type GrowQuestion = OfKind<Question, 'grow'>;
 type GrowReply = OfKind<Reply, 'grow'>;

@@ -19,9 +19,9 @@ import { whyRestartIsUnsafe } from '../../planner/unsafe-restart.ts';
 import { OK, type Outcome, type ResourceAgent } from '../../resources/agent.ts';
 import { resourcesBeside } from '../../resources/prerequisites/survey.ts';
 import type { OfKind } from '../events.ts';
+import { contextOf } from '../owner/group-context.ts';
 import { callAgent } from '../owner/io/call-agent.ts';
 import { dataRecordsOf } from '../owner/io/data-records.ts';
-import { contextOf } from '../owner/owned-group.ts';
 import type { Runtime } from '../runtime.ts';
 
 /** Both together stay below the time for which the asking node waits. */

@@ -11,7 +11,7 @@ import { nodeView } from '../../../detector/view.ts';
 import { WITHDRAWN } from '../../../lib/clock.ts';
 import type { GroupId, Millis } from '../../../lib/ids.ts';
 import type { ClientPlace } from '../../../resources/agent.ts';
-import { contextOf } from '../../owner/owned-group.ts';
+import { contextOf } from '../../owner/group-context.ts';
 import type { HelloSocket, Ports } from '../../world.ts';
 import { type Circle, decodeHello, encodeHello } from './hello-format.ts';
 import type { PingKeys } from './ping-keys.ts';

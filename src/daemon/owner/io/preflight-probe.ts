@@ -21,7 +21,7 @@ import { classOf } from '../../../resources/manifests.ts';
 import { resourcesBeside, type Survey } from '../../../resources/prerequisites/survey.ts';
 import type { GroupContext } from '../../effects.ts';
 import type { Ports } from '../../world.ts';
-import { contextOf } from '../owned-group.ts';
+import { contextOf } from '../group-context.ts';
 import { callAgent, failed } from './call-agent.ts';
 import type { Executor } from './executor.ts';
 import type { Leftovers } from './leftovers.ts';

@@ -4,7 +4,7 @@ import { firstState } from '../../../../src/cluster/state.ts';
 import { hashOfSecret } from '../../../../src/cluster/teardown-hash.ts';
 import type { NodeEvent } from '../../../../src/daemon/events.ts';
 import { GuardianLink } from '../../../../src/daemon/lease/io/guardian-link.ts';
-import { contextOf } from '../../../../src/daemon/owner/owned-group.ts';
+import { contextOf } from '../../../../src/daemon/owner/group-context.ts';
 import type { ToGuardian } from '../../../../src/lease/guardian/messages.ts';
 import { isVital, timeOf } from '../../../../src/lease/guardian/undo-steps.ts';
 import type { ResourceAgent } from '../../../../src/resources/agent.ts';

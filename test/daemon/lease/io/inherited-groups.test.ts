@@ -2,8 +2,8 @@
 import { expect, it } from 'vitest';
 import type { NodeEvent } from '../../../../src/daemon/events.ts';
 import { GuardianLink } from '../../../../src/daemon/lease/io/guardian-link.ts';
+import { contextOf } from '../../../../src/daemon/owner/group-context.ts';
 import { handoverSchema } from '../../../../src/daemon/owner/handover.ts';
-import { contextOf } from '../../../../src/daemon/owner/owned-group.ts';
 import type { RegisteredGroup, ToGuardian } from '../../../../src/lease/guardian/messages.ts';
 import type { ResourceAgent } from '../../../../src/resources/agent.ts';
 import { group, serving } from '../../../cluster/a-cluster.ts';
