@@ -337,7 +337,7 @@ function wordProblems({ path, text }: Source): string[] {
 const FOR_PEOPLE: readonly string[] = [
   ...['api', 'explain', 'metrics', 'notify', 'server'].map((name) => `operator/${name}/`),
   'dashboard/',
-  'cli/inspect/ask.ts',
+  'cli/inspect/history.ts',
   'cli/help.ts',
   'cli/doctor/doctor.ts',
   'planner/timeline.ts',

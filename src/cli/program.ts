@@ -23,8 +23,6 @@ type Act = <Name extends string>(
   ...first: unknown[]
 ) => (...args: unknown[]) => Promise<void>;
 
-const questions = () => import('./inspect/ask.ts');
-const orders = () => import('./groups/act.ts');
 const verbs = () => import('./groups/group-verbs.ts');
 const local = () => import('./local.ts');
 
@@ -118,7 +116,7 @@ function addQuestions(program: Command, act: Act): void {
     .option('--check', 'print one line, and exit like a monitoring plugin')
     // `status` itself refuses this option, and names the right command.
     .addOption(new Option('--watch').hideHelp())
-    .action(act(questions, 'status'));
+    .action(act(() => import('./inspect/status.ts'), 'status'));
   const overviews = [
     ['members', 'list the nodes, their versions and network links'],
     ['groups', 'list the failover groups, and where they run'],
@@ -127,10 +125,10 @@ function addQuestions(program: Command, act: Act): void {
   for (const [name, description] of overviews) {
     command(program, name, description)
       .option(...current)
-      .action(act(questions, name));
+      .action(act(() => import('./inspect/overviews.ts'), name));
   }
   command(program, 'why <subject>', 'explain the state of a group, volume or node').action(
-    act(questions, 'why'),
+    act(() => import('./inspect/why.ts'), 'why'),
   );
   command(program, 'logs <group>', "show the output of a group's programs")
     .option('-f, --follow', 'keep printing, also after the group has moved')
@@ -141,13 +139,13 @@ function addQuestions(program: Command, act: Act): void {
   command(program, 'timeline [group-or-volume]', 'chart how long the last failover took')
     .option('--last <count>', 'the number of failovers', count, 1)
     .option('--svg <file>', 'write the newest chart to an SVG file; - means stdout')
-    .action(act(questions, 'timeline'));
+    .action(act(() => import('./inspect/timeline.ts'), 'timeline'));
   command(program, 'history', 'show recent failovers, changes and commands')
     .option('--limit <count>', 'the number of entries', count, 50)
     .option('--group <group>', 'only entries about this group')
     .option('--volume <volume>', 'only entries about this volume')
     .option('--node <node>', 'only entries about this node')
-    .action(act(questions, 'history'));
+    .action(act(() => import('./inspect/history.ts'), 'history'));
   command(program, 'watch', 'print events as they happen')
     .option('--after <index>', 'begin with the history entries after this log index', count)
     .option('--status', 'redraw the whole status instead')
@@ -208,7 +206,7 @@ function addGroupVerbs(program: Command, act: Act): void {
     .addOption(
       durationOption('--for', 'how long the group prefers that node; 0s: not at all', '8h'),
     )
-    .action(act(orders, 'move'));
+    .action(act(() => import('./groups/move.ts'), 'move'));
   waiting(program.command('cleanup [group]'))
     .description("clear a group's failures, so that it is retried")
     .option('--node <node>', "instead, clear this node's count of crashes, and end its quarantine")
@@ -218,7 +216,7 @@ function addGroupVerbs(program: Command, act: Act): void {
         'confirm that no write of an earlier owner can still reach the disk',
       ).conflicts('node'),
     )
-    .action(act(orders, 'cleanup'));
+    .action(act(() => import('./groups/cleanup.ts'), 'cleanup'));
 }
 
 function addDefinitions(program: Command, act: Act): void {
@@ -248,7 +246,7 @@ function addDefinitions(program: Command, act: Act): void {
 
 function addGroupTasks(group: Command, act: Act): void {
   command(group, 'unmove <group>', 'clear the location preference that a move has set').action(
-    act(orders, 'unmove'),
+    act(() => import('./groups/move.ts'), 'unmove'),
   );
   command(group, 'drill <group> [node]', 'test a switchover against the time budgets of a group')
     .option('--within <duration>', "the total budget, instead of the group's own", duration)
@@ -266,7 +264,7 @@ function addData(data: Command, act: Act): void {
     .description('let a service adopt the data that it finds at its next start')
     .option('--empty', 'if the service finds no data, let it create an empty data directory')
     .option('--collation <node>', 'accept only that this node sorts text differently')
-    .action(act(orders, 'acceptData'));
+    .action(act(() => import('./groups/accept-data.ts'), 'acceptData'));
 }
 
 function addRecipe(program: Command, act: Act): void {
@@ -313,7 +311,7 @@ function addModes(program: Command, act: Act): void {
     waiting(program.command(`${name} [node]`))
       .description(description)
       .option('--cluster', 'the whole cluster instead of a node')
-      .action(act(orders, 'setMode', name));
+      .action(act(() => import('./groups/modes.ts'), 'setMode', name));
   const group = ['--group <group>', 'a group in maintenance, instead of a node'] as const;
   const resource = ['--resource <resource>', 'only this resource of the group'] as const;
   const volume = ['--volume <volume>', 'a volume instead of a node'] as const;
@@ -391,6 +389,7 @@ function addSetUp(program: Command, act: Act, daemon: LoadDaemon): void {
 }
 
 function addMember(member: Command, act: Act): void {
+  const load = () => import('./setup/member-verbs.ts');
   const roles = [
     ['promote', 'voter', 'make a node a voter, once it has caught up with the log'],
     ['demote', 'learner', 'make a node a learner, which does not vote'],
@@ -399,18 +398,18 @@ function addMember(member: Command, act: Act): void {
   for (const [name, role, description] of roles) {
     command(member, `${name} <node>`, description)
       .option('--force', 'go ahead even if the remaining voters would have no quorum')
-      .action(act(orders, 'setRole', role));
+      .action(act(load, 'setRole', role));
   }
   command(
     member,
     'confirm-off <node...>',
     'confirm that a machine is powered off, so that its groups may fail over',
-  ).action(act(orders, 'confirmOff'));
+  ).action(act(load, 'confirmOff'));
   command(
     member,
     'inherit <node>',
     'let a node use the initiator name of a removed machine that is off for good',
-  ).action(act(orders, 'inherit'));
+  ).action(act(load, 'inherit'));
   command(member, 'identity', "print this node's peer id; create its key if there is none")
     .requiredOption(...DATA)
     .action(act(local, 'identity'));
@@ -441,9 +440,9 @@ function addCluster(cluster: Command, act: Act): void {
     .action(act(() => import('./inspect/plan.ts'), 'plan'));
   command(cluster, 'disarm', 'suspend failover, and keep groups running without quorum')
     .addOption(durationOption('--for', 'how long, from 10s to 12h', '30min'))
-    .action(act(orders, 'disarm'));
+    .action(act(() => import('./groups/disarm.ts'), 'disarm'));
   command(cluster, 'arm', 'end a disarm early, so that groups fail over again').action(
-    act(orders, 'arm'),
+    act(() => import('./groups/disarm.ts'), 'arm'),
   );
   command(cluster, 'backup <file>', 'save members, groups and settings in one file')
     .option(...CONFIG, SERVICE_FILE)

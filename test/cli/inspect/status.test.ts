@@ -1,7 +1,7 @@
 /** `holdfast status` with a group, and as a monitoring plugin. */
 import { expect, it } from 'vitest';
-import { status } from '../../../src/cli/inspect/ask.ts';
 import { checkOf } from '../../../src/cli/inspect/check.ts';
+import { status } from '../../../src/cli/inspect/status.ts';
 import type { ClusterStatus, GroupStatus } from '../../../src/operator/api/operator.ts';
 import { INQUORATE, QUORATE, withVerdict } from '../../operator/server/fake-daemon.ts';
 import { aContext } from '../a-context.ts';

@@ -1,7 +1,9 @@
 /** What operators see of a mirror, and which of their commands wait for its copy. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { disarm, move, setMode } from '../../../src/cli/groups/act.ts';
+import { disarm } from '../../../src/cli/groups/disarm.ts';
 import { groupsFollowFile } from '../../../src/cli/groups/goals.ts';
+import { setMode } from '../../../src/cli/groups/modes.ts';
+import { move } from '../../../src/cli/groups/move.ts';
 import { renderGroupsAlone } from '../../../src/cli/render/status.ts';
 import { withStaleLegs } from '../../../src/cluster/apply/mirrors.ts';
 import type { ClusterState } from '../../../src/cluster/state.ts';

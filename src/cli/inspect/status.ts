@@ -1,0 +1,43 @@
+/** `holdfast status` shows the whole cluster, or one group. */
+
+import { HoldfastError } from '../../lib/error.ts';
+import { narrowed } from '../../operator/api/alerts.ts';
+import type { ClusterStatus } from '../../operator/api/operator.ts';
+import { type CommandContext, printResult, usage } from '../command.ts';
+import { namesIn } from '../completion.ts';
+import { EXIT, type ExitCode } from '../exit-codes.ts';
+import { renderStatus } from '../render/status.ts';
+import { checkOf } from './check.ts';
+import { guessFor } from './guess-name.ts';
+
+type StatusOptions = Readonly<{ current?: boolean; check?: boolean; watch?: boolean }>;
+
+/** With a `group`, the status and its verdict leave the other groups out. @throws {HoldfastError} UNKNOWN_GROUP */
+export async function status(
+  context: CommandContext,
+  group: string | undefined,
+  { current = false, check = false, watch = false }: StatusOptions,
+): Promise<ExitCode> {
+  if (watch) throw usage('to redraw the status as it changes, run `holdfast watch --status`');
+  const whole = await context.client.call('status', { current });
+  const answer = group === undefined ? whole : { ...whole, data: statusOfGroup(whole.data, group) };
+  if (check) {
+    const { line, exitCode } = checkOf(answer);
+    printResult(context, answer, [line]);
+    return exitCode;
+  }
+  printResult(context, answer, renderStatus(context.terminal, answer));
+  return current && answer.stale ? EXIT.stale : EXIT.ok;
+}
+
+function statusOfGroup(whole: ClusterStatus, group: string): ClusterStatus {
+  const found = whole.groups.find((candidate) => candidate.group === group);
+  if (found === undefined)
+    throw new HoldfastError('UNKNOWN_GROUP', {
+      group,
+      ...guessFor(group, namesIn(whole, 'groups')),
+    });
+  const volumes =
+    found.volumes && whole.volumes?.filter(({ volume }) => found.volumes?.includes(volume));
+  return narrowed(whole, { groups: [found], volumes });
+}
