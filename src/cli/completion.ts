@@ -6,6 +6,7 @@ import type { Command } from 'commander';
 import type { ClusterStatus } from '../operator/api/operator.ts';
 import { type CommandContext, statusOf, usage } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
+import { visibleVerbs } from './help.ts';
 
 export const SHELLS = ['bash', 'zsh', 'fish'] as const;
 type Shell = (typeof SHELLS)[number];
@@ -72,7 +73,7 @@ export function completionScript(program: Command, shell: Shell): string {
 function entriesOf(command: Command, before: readonly string[]): readonly Entry[] {
   const words = [...before, command.name()];
   if (command.commands.length > 0)
-    return command.commands.flatMap((verb) => entriesOf(verb, words));
+    return visibleVerbs(command).flatMap((verb) => entriesOf(verb, words));
   const argument = command.registeredArguments[0]?.name() ?? '';
   return [
     {

@@ -306,3 +306,9 @@ function addText(command: Command, name: string): void {
   if (text !== undefined) command.addHelpText('after', `\n${text}`);
   for (const verb of command.commands) addText(verb, `${name} ${verb.name()}`);
 }
+
+/** The subcommands that the help lists, without `help` itself. */
+export function visibleVerbs(command: Command): readonly Command[] {
+  const listed = command.createHelp().visibleCommands(command);
+  return command.commands.filter((verb) => listed.includes(verb));
+}

@@ -10,7 +10,7 @@ import { WITNESS_OPTIONS } from '../daemon/witness/io/network/argv.ts';
 import { type CommandContext, contextOf } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { addGuesses } from './guesses.ts';
-import { addLongHelp } from './help.ts';
+import { addLongHelp, visibleVerbs } from './help.ts';
 import type { LoadDaemon } from './local.ts';
 import { collect, count, duration, durationOption, integer, waiting } from './option-values.ts';
 import { SERVICE_FILE, USUAL_DIRECTORY } from './setup/systemd-unit.ts';
@@ -102,7 +102,11 @@ function addNouns(program: Command, act: Act): void {
   for (const [name, description, addVerbs] of nouns) {
     const noun = command(program, name, description);
     addVerbs(noun, act);
-    noun.summary(noun.commands.map((verb) => verb.name()).join(', '));
+    noun.summary(
+      visibleVerbs(noun)
+        .map((verb) => verb.name())
+        .join(', '),
+    );
   }
 }
 
@@ -512,7 +516,10 @@ function addDisk(disk: Command, act: Act): void {
   command(disk, 'verify', 'test whether a disk supports fencing; destroys no data')
     .argument(...DEVICE)
     .option('--with <node>', 'use this node, through ssh, as the second initiator')
-    .option('--with-command <command>', 'instead of ssh: a command that runs `disk attend` there')
+    .option(
+      '--with-command <command>',
+      'instead of ssh: a command that runs `holdfast disk attend DEVICE` there',
+    )
     .option('--second <device>', 'use another path of this machine as the second initiator')
     .addOption(
       new Option('--witness', 'test instead whether the disk can be a witness').conflicts([
@@ -525,7 +532,9 @@ function addDisk(disk: Command, act: Act): void {
     .option('--scratch', 'the data do not matter: write test data, then restore the old data')
     .addOption(new Option('--power-loss <half>', powerLoss).choices(['begin', 'end']))
     .action(act(() => import('./disks/disk-verify.ts'), 'verifyDisk'));
-  command(disk, 'attend', 'act as the second initiator; `disk verify --with` starts this')
+  disk
+    .command('attend', { hidden: true })
+    .description('act as the second initiator; `disk verify --with` starts this')
     .argument(...DEVICE)
     .option('--initiator <name>', 'the initiator port on an emulated disk', 'attend')
     .action(act(() => import('./disks/disk-verify.ts'), 'attendDisk'));
