@@ -4,7 +4,8 @@
  * An alert is critical if clients get no answer, and no operator has asked for that. A disarm is critical too, since
  * it rules out a failover. So is a fenced node that can write. All others are warnings.
  *
- * Notifications and alerts follow these alerts. The leader tells them, so mark one that it cannot see as `isLocal`.
+ * The notifications and the metrics report the same alerts. The leader sends the notifications, so mark an alert that
+ * the leader cannot see as `isLocal`.
  */
 
 import { inParentheses } from '../explain/entry.ts';

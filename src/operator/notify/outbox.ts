@@ -2,8 +2,8 @@
  * The bounded queue of one receiver. It delivers in order, one notification at a time, and retries for an hour.
  *
  * It sends each id once. It holds back repeats of a topic for five minutes, and counts them in the next
- * notification. So a group that fails again and again does not flood the receiver. It never holds back a
- * alert: the receiver would keep a wrong picture, and `alert-watch.ts` bounds those already.
+ * notification. So a group that fails again and again does not flood the receiver. It never holds back an
+ * alert, because the receiver would keep a wrong picture. `alert-watch.ts` already limits how often alerts are sent.
  */
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError, hasCode } from '../../lib/error.ts';
