@@ -2,10 +2,9 @@
  * The leader's rules for a group with an extended lease. It gets no new owner, which `cluster/apply/apply.ts` enforces.
  */
 
-import { extensionOf, groupOf, holderOf } from '../cluster/queries.ts';
+import { extensionOf } from '../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
-import { nodeView, type View } from '../detector/view.ts';
-import type { GroupId, NodeId } from '../lib/ids.ts';
+import { nodeView } from '../detector/view.ts';
 import type { Proposal } from './bootstrap.ts';
 import { type Wait, waiting } from './decision.ts';
 import type { PlannerInput } from './planner-input.ts';
@@ -23,23 +22,6 @@ export function waitForExtension(state: ClusterState, group: GroupState): Wait |
   }
   const remedy = `if that machine is off, run \`holdfast member confirm-off ${holder}\``;
   return waiting('LEASE_EXTENDED', `${holder} was disarmed and may still serve; ${remedy}`);
-}
-
-/**
- * The nodes whose extension the API's `arm` with `force` ends. `group`: only the node that holds it. A node that is
- * heard is not off. It may be the group's next owner, and serve other groups under its long lease.
- */
-export function vouchedFor(
-  state: ClusterState,
-  view: View,
-  group: GroupId | null,
-): readonly NodeId[] {
-  const named = group === null ? null : groupOf(state, group);
-  return Object.keys(state.extensions ?? {}).filter((node) => {
-    const seen = nodeView(view, node);
-    const isHeard = seen?.state === 'alive' || seen?.heardByOthers === true;
-    return !isHeard && (group === null || (named !== null && holderOf(named) === node));
-  });
 }
 
 /** Ends a disarm that has expired, and reports each disarmed owner that is silent. */

@@ -1,7 +1,7 @@
 /** What the leader does about a group with an extended lease. `web` is served by n1 in epoch 1. */
 import { expect, it } from 'vitest';
 import type { ClusterState } from '../../src/cluster/state.ts';
-import { tendDisarmed, vouchedFor } from '../../src/planner/extension.ts';
+import { tendDisarmed } from '../../src/planner/extension.ts';
 import { applyAll, serving } from '../cluster/a-cluster.ts';
 import { alive, dead, Leader, runs, type Seen } from './a-plan.ts';
 
@@ -51,18 +51,9 @@ it('a disarmed owner that is only suspect raises no alarm', () => {
   expect(tended(disarmed, dead(210, { state: 'suspect' }))).toEqual([]);
 });
 
-it('the leader arms an expired disarm without force, because its wall clock may be wrong', () => {
+it('the leader arms an expired disarm and vouches for no machine, because its wall clock may be wrong', () => {
   expect(tended(disarmed, alive(runs(1)), EXPIRES_MS - 1)).toEqual([]);
   expect(tended(disarmed, alive(runs(1)), EXPIRES_MS)).toEqual([
     { kind: 'arm', expiredByMs: EXPIRES_MS, by: 'expiry' },
   ]);
-});
-
-it('an `arm` with `force` ends no extension of a node that is heard, or that does not hold the named group', () => {
-  const state = applyAll(disarmed, { ...EXTEND, node: 'n3', purpose: 'disarm' });
-  const nodes = (n1: Seen, group: string | null) =>
-    vouchedFor(state, new Leader(state, { n1, n2: alive(), n3: dead() }).input().view, group);
-  expect([nodes(dead(), 'web'), nodes(dead(), null)]).toEqual([['n1'], ['n1', 'n3']]);
-  expect([nodes(alive(), 'web'), nodes(alive(), null)]).toEqual([[], ['n3']]);
-  expect(nodes(dead(250, { heardByOthers: true }), 'web')).toEqual([]);
 });

@@ -147,13 +147,8 @@ export const REQUESTS = {
       .max(LONGEST_EXTENSION_MS)
       .describe('from ten seconds to twelve hours'),
   }),
-  Arm: z.strictObject({
-    group: name
-      .nullable()
-      .default(null)
-      .describe('with `force`: vouches only for the owner of this group, and ends no disarm'),
-    force: flag('deprecated, use /v1/confirm-off: confirms that all unreachable owners are off'),
-  }),
+  /** It must refuse each field. Ignoring the `group` of an old script would end the disarm of all groups. */
+  Arm: z.strictObject({}),
   ConfirmOff: z.strictObject({
     nodes: z.array(z.string().min(1).max(128)).min(1).max(64).describe('the machines that are off'),
   }),

@@ -7,7 +7,6 @@ import { HoldfastError } from '../../lib/error.ts';
 import type { GroupId } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import { confirmOff as vouchingFor } from '../../planner/confirm-off.ts';
-import { vouchedFor } from '../../planner/extension.ts';
 import type { Answer } from '../api/operator.ts';
 import { answer, type Operation, stateOf, viewOf } from '../context.ts';
 import { currentState, order, refusal } from './order.ts';
@@ -16,7 +15,7 @@ const CONFIRM_LIMIT_MS = 5_000;
 
 /** Resolves when every owner has confirmed the change. */
 export const disarm: Operation<'disarm'> = async ({ runtime }, { forMs }, by) => {
-  const groups = oneOrAll(runtime, null);
+  const groups = Object.keys(stateOf(runtime).groups);
   const expiresAtMs = runtime.world.wallMs() + forMs;
   await order(runtime, { kind: 'disarm', forMs, expiresAtMs, by });
   return await confirmed(runtime, groups, 'DISARM_UNCONFIRMED', (groupState) => {
@@ -31,24 +30,11 @@ export const disarm: Operation<'disarm'> = async ({ runtime }, { forMs }, by) =>
 };
 
 /** Resolves when every owner has confirmed the change. */
-export const arm: Operation<'arm'> = async ({ runtime }, { group, force }, by) => {
-  if (group !== null && !force) {
-    const detail = 'a disarm covers all groups; name a group only together with force';
-    throw new HoldfastError('BAD_REQUEST', { detail });
-  }
-  const groups = oneOrAll(runtime, group);
-  // With a group, the disarm stays. The operator may still need it for the other nodes.
-  if (group === null) await order(runtime, { kind: 'arm', by });
-  const nodes = vouchedFor(stateOf(runtime), viewOf(runtime), group);
-  if (force) await order(runtime, { kind: 'vouch', nodes, groups, by });
-  return await confirmed(
-    runtime,
-    groups,
-    'LEASE_EXTENDED',
-    (groupState) =>
-      extensionOf(stateOf(runtime), groupState) === null ||
-      (group !== null && groupState.owner !== null),
-  );
+export const arm: Operation<'arm'> = async ({ runtime }, _request, by) => {
+  const groups = Object.keys(stateOf(runtime).groups);
+  await order(runtime, { kind: 'arm', by });
+  const isArmed = (group: GroupState) => extensionOf(stateOf(runtime), group) === null;
+  return await confirmed(runtime, groups, 'LEASE_EXTENDED', isArmed);
 };
 
 export const confirmOff: Operation<'confirmOff'> = async ({ runtime }, { nodes: machines }, by) => {
@@ -58,10 +44,6 @@ export const confirmOff: Operation<'confirmOff'> = async ({ runtime }, { nodes: 
   if (nodes.length + groups.length > 0) await order(runtime, { kind: 'vouch', nodes, groups, by });
   return answer(runtime, { leases: nodes, groups });
 };
-
-function oneOrAll(runtime: Runtime, group: GroupId | null): readonly GroupId[] {
-  return group === null ? Object.keys(stateOf(runtime).groups) : [group];
-}
 
 /** Waits for the owners. The error names the groups that are missing. */
 async function confirmed(

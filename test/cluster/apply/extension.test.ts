@@ -42,7 +42,7 @@ describe('an extension keeps the epoch from the leader', () => {
     ['that planned a failover before the commit', []],
     ['after a late end of another extension', [end('w')]],
     ['after another node has found nothing of it', [{ kind: 'vacated', ...GUARD, node: 'n2' }]],
-    ['after an `arm` without force', [ARM]],
+    ['after an `arm`', [ARM]],
     ['after the report of a silent owner', [{ kind: 'owner-silent', node: 'n1', isSilent: true }]],
     ['after a release', [{ kind: 'release', ...GUARD, to: 'n2', reason: 'move', by: 'me' }]],
     [
@@ -71,7 +71,7 @@ it('an extension outlasts a `recover` without its node', () => {
 describe('the next owner gets the group, and no extension', () => {
   it.each<[string, Command]>([
     ['after the end of the extension', end('x')],
-    ['after an `arm` with force', VOUCH],
+    ['after a `confirm-off`', VOUCH],
     ['after its node has found nothing of it', { kind: 'vacated', ...ON_N1 }],
     [
       'after the stop of the epoch',

@@ -198,6 +198,7 @@ describe('a request that is refused does nothing:', () => {
     ['an empty body that claims to be JSON', 'POST', '/v1/mode', '', 400, 'BAD_REQUEST'],
     ['a list', 'POST', move, '[]', 400, 'BAD_REQUEST'],
     ['a key that is not known', 'POST', move, '{"to":"node1","force":true}', 400, 'BAD_REQUEST'],
+    ['an arm of one group', 'POST', '/v1/arm', '{"group":"web","force":true}', 400, 'BAD_REQUEST'],
     ['a number for a name', 'POST', move, '{"to":5}', 400, 'BAD_REQUEST'],
     ['an empty name', 'POST', move, '{"to":""}', 400, 'BAD_REQUEST'],
     ['a prototype', 'POST', move, '{"__proto__":{"to":"x"}}', 400, 'BAD_REQUEST'],
