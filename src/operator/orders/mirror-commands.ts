@@ -8,7 +8,7 @@
 import { apply } from '../../cluster/apply/apply.ts';
 import type { Command, CommandOf } from '../../cluster/command.ts';
 import type { GroupDefinition } from '../../cluster/definition.ts';
-import { ENCRYPTION_LEVEL, GENERATION_LEVEL } from '../../cluster/level.ts';
+import { ENCRYPTION_LEVEL } from '../../cluster/level.ts';
 import {
   currentLegs,
   isMirror,
@@ -184,11 +184,6 @@ export class MirrorCommands {
       const detail = `${textOf(peer)} has all acknowledged writes, and answers`;
       throw new HoldfastError('MIRROR_TRUST_NEEDLESS', { detail });
     }
-    const newer = {
-      lineage: this.#cluster.randomId(),
-      ...(version && { version }),
-      ...(disk.generation && { generation: disk.generation }),
-    };
     const command: Command = {
       kind: 'mirror-trust',
       ...name,
@@ -199,7 +194,9 @@ export class MirrorCommands {
       legId,
       peerLegId: isPeerLeg ? found.leg : null,
       mayBeIncomplete: request.incomplete,
-      ...((state.level >= GENERATION_LEVEL || version !== undefined) && newer),
+      lineage: this.#cluster.randomId(),
+      ...(version && { version }),
+      ...(disk.generation && { generation: disk.generation }),
       by,
     };
     tryOut(state, [command]);

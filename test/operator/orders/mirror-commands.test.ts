@@ -1,7 +1,7 @@
 /** What the daemon checks and does for `holdfast mirror`. */
 import { describe, expect, it } from 'vitest';
 import { withStaleLegs } from '../../../src/cluster/apply/mirrors.ts';
-import { BASE_LEVEL } from '../../../src/cluster/level.ts';
+import { MINIMUM_LEVEL } from '../../../src/cluster/level.ts';
 import { currentLegs } from '../../../src/cluster/mirror.ts';
 import { labelOf } from '../../../src/mirror/label.ts';
 import type { Disk } from '../../../src/mirror/port.ts';
@@ -72,9 +72,9 @@ describe('create', () => {
     expect(currentLegs(stage.mirror)).toEqual(['n1']);
   });
 
-  it('writes nothing while a member still runs release 0.2.0', async () => {
+  it('writes nothing while a member still runs release 0.3.0', async () => {
     const stage = new MirrorStage();
-    stage.state = { ...stage.state, level: BASE_LEVEL };
+    stage.state = { ...stage.state, level: MINIMUM_LEVEL };
     await expectRefusal(stage, stage.commands.create(CREATE, 'ada'), 'FEATURE_LEVEL_LOW');
   });
 
