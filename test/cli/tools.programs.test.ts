@@ -66,19 +66,6 @@ describe('exit statuses', () => {
 });
 
 describe('the help', () => {
-  it('leaves out `disk attend`, which only `disk verify` starts', () => {
-    const disk = program.commands.find((command) => command.name() === 'disk');
-    expect(disk?.commands.map((verb) => verb.name())).toContain('attend');
-    for (const text of [
-      program.helpInformation(),
-      disk?.helpInformation(),
-      completionScript(program, 'bash'),
-    ]) {
-      expect(text).toContain('release');
-      expect(text).not.toContain('attend');
-    }
-  });
-
   it('goes deeper only for commands that there are', () => {
     const words = program.commands.flatMap((command) => [
       command.name(),
