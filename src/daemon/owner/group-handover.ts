@@ -17,11 +17,11 @@ import type { Cover } from './cover.ts';
 import type { Handover } from './handover.ts';
 import {
   comesBackInTime,
+  type HandoverCondition,
+  handoverConditionOf,
   handoverOf,
   isInCharge,
   type Origin,
-  type Stay,
-  stayOf,
 } from './handover-rule.ts';
 import type { LapseRule } from './lapse-rule.ts';
 
@@ -115,16 +115,17 @@ export class GroupHandover extends Part<'config' | 'comebackMs' | 'lease'> {
     const { isLapsed, isExtended } = this.cover;
     const freezes = this.freezeScopeUnder(facts.rule);
     const isInTime = this.awaitsDaemon && comesBackInTime(this.node);
-    const stay = stayOf(run, { isLapsed, isExtended, isInTime, freezes: freezes !== null });
-    this.judgeRestart(stay, facts, now);
-    if (stay === null) return this.withdraw();
+    const lease = { isLapsed, isExtended, isInTime, freezes: freezes !== null };
+    const condition = handoverConditionOf(run, lease);
+    this.judgeRestart(condition, facts, now);
+    if (condition === null) return this.withdraw();
     const { origin, awaitsDaemon } = this;
     const handover = handoverOf(this.resources, {
       ...facts,
       origin,
       awaitsDaemon,
       isExtended,
-      stay,
+      condition,
     });
     return this.offer({ handover, freezes });
   }
@@ -135,7 +136,11 @@ export class GroupHandover extends Part<'config' | 'comebackMs' | 'lease'> {
   }
 
   /** announced <-> ready */
-  private judgeRestart(stay: Stay | null, { staysUp }: HandoverFacts, now: Millis): void {
+  private judgeRestart(
+    condition: HandoverCondition | null,
+    { staysUp }: HandoverFacts,
+    now: Millis,
+  ): void {
     if (this.restart.kind === 'none') return;
     const { withinMs } = this.restart;
     const { lease } = this.node;
@@ -143,7 +148,9 @@ export class GroupHandover extends Part<'config' | 'comebackMs' | 'lease'> {
       this.cover.isExtended && lease.isSettled && lease.remainingMs(now) > withinMs / 2;
     // After a short lapse, a restart may still get its extension. Without that, the leader would move the group.
     const isReady =
-      stay === 'frozen' ? this.cover.isFrozenForLong(now) : stay !== null && staysUp && hasTime;
+      condition === 'frozen'
+        ? this.cover.isFrozenForLong(now)
+        : condition !== null && staysUp && hasTime;
     this.restart = { kind: isReady ? 'ready' : 'announced', withinMs };
   }
 

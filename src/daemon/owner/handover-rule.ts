@@ -8,9 +8,9 @@ import type { GroupContext } from '../effects.ts';
 import type { Handover } from './handover.ts';
 
 /** The condition in which a group would wait for the next daemon. */
-export type Stay = 'serving' | 'repairing' | 'frozen';
+export type HandoverCondition = 'serving' | 'repairing' | 'frozen';
 
-type Cover = {
+type LeaseFacts = {
   readonly isLapsed: boolean;
   readonly isExtended: boolean;
   /** A new daemon would come within an ordinary lease. */
@@ -28,10 +28,10 @@ export function isInCharge({ situation: { adoption }, phase }: GroupRun): boolea
  * The next daemon may adopt a group that is completely up, if the lease leaves it time to come. A group that the
  * guardian can keep frozen leaves it much more time. Null: the guardian tears the group down if this daemon ends.
  */
-export function stayOf(
+export function handoverConditionOf(
   { situation, isRepairing }: GroupRun,
-  { isLapsed, isExtended, isInTime, freezes }: Cover,
-): Stay | null {
+  { isLapsed, isExtended, isInTime, freezes }: LeaseFacts,
+): HandoverCondition | null {
   // A switch that reboots also begins a repair.
   if (freezes && isLapsed && servesWithAll(['started', 'suspending', 'suspended'], situation))
     return 'frozen';
@@ -49,13 +49,13 @@ type Facts = Pick<Handover, 'awaitsDaemon' | 'isExtended'> & {
   readonly origin: Origin;
   readonly definition: GroupDefinition;
   readonly context: GroupContext;
-  readonly stay: Stay;
+  readonly condition: HandoverCondition;
   readonly unproven: readonly string[];
 };
 
 export function handoverOf(
   { definitions, unmanaged, inheritance }: GroupResources,
-  { context, origin, definition, stay, unproven, awaitsDaemon, isExtended }: Facts,
+  { context, origin, definition, condition, unproven, awaitsDaemon, isExtended }: Facts,
 ): Handover {
   const { node, nodeNumber, uniqueName, volumeDirectories } = context;
   return {
@@ -68,7 +68,7 @@ export function handoverOf(
     ...(unproven.length > 0 && { unproven }),
     awaitsDaemon,
     isExtended,
-    ...(stay === 'repairing' && { isRepairing: true }),
+    ...(condition === 'repairing' && { isRepairing: true }),
   };
 }
 

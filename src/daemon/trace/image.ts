@@ -91,7 +91,7 @@ import { LockRelay } from '../volume/lock-relay.ts';
 import { Membership } from '../volume/membership.ts';
 import { LeaderPlacement } from '../witness/leader-placement.ts';
 import { WitnessLink } from '../witness/witness-link.ts';
-import { Deference } from '../witness/witness-precedence.ts';
+import { WitnessPrecedence } from '../witness/witness-precedence.ts';
 import type { Mask } from './mask.ts';
 
 /** Every class that a driver may hold. Such a class has no `#private` member, and stores no function. */
@@ -164,7 +164,7 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   WitnessProxy,
   Engagement,
   Isolation,
-  Deference,
+  WitnessPrecedence,
   LeaderPlacement,
   LocalVolumes,
   Membership,

@@ -23,7 +23,7 @@ import { type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 import { generationName, isOfAnotherCluster } from './generation.ts';
 import type { WitnessAnswer, WitnessProblem } from './store.ts';
-import { Deference } from './witness-precedence.ts';
+import { WitnessPrecedence } from './witness-precedence.ts';
 
 type WitnessLinkEvent =
   | OfKind<NodeEvent, 'turn-ended' | 'witness-answer'>
@@ -56,7 +56,7 @@ export class WitnessLink extends Part<
    * to the witness counts as steady only when as much time has passed again, at most `silentAfterMs`.
    */
   contact = NO_CONTACT;
-  private readonly deference = new Deference(this.node);
+  private readonly precedence = new WitnessPrecedence(this.node);
   /** Null while the witness is no voter. */
   private voter: { readonly name: NodeId; readonly proxy: WitnessProxy } | null = null;
   /** The generation that this leader has made for a future voter, and whether the store was seen to hold it. */
@@ -145,12 +145,14 @@ export class WitnessLink extends Part<
 
   /** How much longer this node leaves the witness to the other server, because it cannot serve. */
   defersForMs(now: Millis): Millis {
-    return this.deference.leftMs(now);
+    return this.precedence.leftMs(now);
   }
 
   /** While the servers hear each other, no election and no lease waits for the witness. */
   mayBeSlow(now: Millis): boolean {
-    return this.command === 'sent' && this.deference.hearsOtherServer(this.node.raft.status(), now);
+    return (
+      this.command === 'sent' && this.precedence.hearsOtherServer(this.node.raft.status(), now)
+    );
   }
 
   /**
@@ -231,8 +233,8 @@ export class WitnessLink extends Part<
     const status = this.node.raft.status();
     const isNeeded = engagement?.observe(status, this.node.config.timeouts, now) ?? true;
     const hasMessage = message !== null && message.to === this.voter?.name;
-    this.deference.observe(status, engagement?.isSilent === true, now);
-    const stance = hasMessage && isNeeded ? this.deference.stance(status, now) : 'defer';
+    this.precedence.observe(status, engagement?.isSilent === true, now);
+    const stance = hasMessage && isNeeded ? this.precedence.stance(status, now) : 'defer';
     if (message !== null && stance !== 'defer') {
       this.message = null;
       return stance === 'ask' ? message : withoutPlace(message);
@@ -254,7 +256,7 @@ export class WitnessLink extends Part<
     const isStale = this.command === 'stale';
     this.command = 'none';
     if (isStale) return [];
-    if (answer.kind === 'failed') this.deference.witnessFailed(now);
+    if (answer.kind === 'failed') this.precedence.witnessFailed(now);
     else this.noteContact(now);
     const effects =
       this.voter === null

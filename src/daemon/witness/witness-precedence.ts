@@ -38,7 +38,7 @@ type Separation = {
   barredAtEndOfLog?: readonly GroupId[];
 };
 
-export class Deference extends Part<
+export class WitnessPrecedence extends Part<
   'config' | 'replica' | 'raft' | 'witness' | 'detection' | 'groups' | 'volumes' | 'preflight'
 > {
   /** Null while this node and another server hear each other. */
