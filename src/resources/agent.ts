@@ -247,12 +247,12 @@ export type ResourceAgent = {
   ): readonly Teardown[];
 };
 
-/** Whether a freeze reaches all of the resource. Otherwise a part of it may stay active without a lease. */
-export function freezesCompletely(
+/** The steps of a freeze that reaches all of the resource. Null: a part of it may stay active without a lease. */
+export function completeFreezeOf(
   agent: ResourceAgent | undefined,
   definition: ResourceDefinition,
   context: Omit<ActionContext, 'signal'>,
-): boolean {
+): readonly Teardown[] | null {
   const steps = agent?.mayActOutside ? null : agent?.freezeSteps?.(definition, context);
-  return (steps ?? []).some(({ kind }) => kind === 'freeze-cgroup');
+  return steps?.some(({ kind }) => kind === 'freeze-cgroup') ? steps : null;
 }

@@ -19,7 +19,7 @@ import { parseJson } from '../../../lib/json.ts';
 import { valuesAt } from '../../../lib/map.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
 import { STOP_WITHIN_MS } from '../../../owner/supervisor.ts';
-import { freezesCompletely } from '../../../resources/agent.ts';
+import { completeFreezeOf } from '../../../resources/agent.ts';
 import { classOf } from '../../../resources/manifests.ts';
 import type { FreezeScope, GroupContext, GuardianOutput } from '../../effects.ts';
 import type { OfKind, Ownership } from '../../events.ts';
@@ -309,7 +309,7 @@ export class GuardianLink {
       .filter((resource) => isApplication(resource) && !idle.includes(resource.name))
       .map((resource) => {
         const agent = this.#ports.agents.get(resource.type);
-        if (freezes === 'completely' && !freezesCompletely(agent, resource, context)) return null;
+        if (freezes === 'completely') return completeFreezeOf(agent, resource, context);
         return agent?.freezeSteps?.(resource, context) ?? null;
       });
     if (lists.includes(null)) return undefined;

@@ -22,7 +22,7 @@ import { STOP_WITHIN_MS } from '../../../owner/supervisor.ts';
 import { adoptWithRetries } from '../../../resources/adopt.ts';
 import {
   type ActionContext,
-  freezesCompletely,
+  completeFreezeOf,
   OK,
   type Outcome,
   type Progress,
@@ -337,7 +337,7 @@ export class Executor {
   }
 
   #isProcess({ definition, context }: Attempt): boolean {
-    return freezesCompletely(this.#ports.agents.get(definition.type), definition, context);
+    return completeFreezeOf(this.#ports.agents.get(definition.type), definition, context) !== null;
   }
 
   #afterFreeze(attempt: Attempt): Pick<ActionEnd, 'staysActive'> {
