@@ -9,6 +9,12 @@
  *
  * Reference: LevelDB `doc/log_format.md`, `util/crc32c.h` (masked CRC-32C).
  */
+import { crc32c } from 'node:zlib';
+
+// The package @types/node does not declare it yet.
+declare module 'node:zlib' {
+  function crc32c(data: Uint8Array): number;
+}
 
 const BLOCK_BYTES = 32_768;
 const HEADER_BYTES = 7;
@@ -85,26 +91,11 @@ function recordAt(log: Uint8Array, at: number, end: number): LogRecord {
   if (type === 0 && length === 0 && expected === 0) return { kind: 'padding' };
   const next = at + HEADER_BYTES + length;
   if (next > end || type > LAST) return { kind: 'damaged', next: null };
-  if (masked(crc32c(log, at + 6, next)) !== expected) return { kind: 'damaged', next };
+  if (masked(crc32c(log.subarray(at + 6, next))) !== expected) return { kind: 'damaged', next };
   return { kind: 'sound', type, next };
 }
 
 /** LevelDB stores checksums of checksums apart: rotated right by 15 and shifted by a constant. */
 function masked(crc: number): number {
   return (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0;
-}
-
-const TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
-  let crc = byte;
-  for (let bit = 0; bit < 8; bit += 1) crc = crc & 1 ? (crc >>> 1) ^ 0x82f63b78 : crc >>> 1;
-  return crc >>> 0;
-});
-
-/** CRC-32C (Castagnoli) of the bytes from `from` up to, not including, `to`. */
-function crc32c(bytes: Uint8Array, from: number, to: number): number {
-  let crc = 0xffffffff;
-  for (let at = from; at < to; at += 1) {
-    crc = (crc >>> 8) ^ (TABLE[(crc ^ (bytes[at] ?? 0)) & 0xff] ?? 0);
-  }
-  return (crc ^ 0xffffffff) >>> 0;
 }
