@@ -13,6 +13,7 @@ import { encryptsLocks } from './cluster/encryption.ts';
 import { soonMs } from './cluster/timing.ts';
 import { volumeOf } from './cluster/volume-queries.ts';
 import type { NodeConfig } from './config/types.ts';
+import { refuseEarlyLog } from './conversion/index.ts';
 import { IcmpPings } from './daemon/detector/io/icmp-pings.ts';
 import { lostLargePings } from './daemon/detector/io/large-pings.ts';
 import { MtuWatch } from './daemon/detector/io/mtu-watch.ts';
@@ -122,6 +123,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
   const peers = config.members.filter((member) => member !== self);
   const directory = join(config.dataDirectory, 'log');
   const { clusterId, interconnects, node } = config;
+  await refuseEarlyLog(config);
   await refuseForgottenLog(config.dataDirectory, directory);
   // An upgrade must not keep a node down, so a later start only raises an alert.
   if (!(await hasLog(directory))) await refuseExposed(options.ownFiles);

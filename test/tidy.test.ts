@@ -30,6 +30,7 @@ const LAYERS: readonly string[] = [
   'config',
   'mesh',
   'daemon',
+  'conversion',
   'operator',
   'dashboard',
   'cli',
@@ -123,6 +124,16 @@ function nativeProblems(source: Source): string[] {
   return native.test(source.text)
     ? [`${source.path}: child processes and native calls belong to src/linux`]
     : [];
+}
+
+const CONVERSION = 'src/conversion/';
+
+/** The formats of the early releases stay in one folder. */
+function conversionProblems(source: Source): string[] {
+  if (source.path.startsWith(CONVERSION)) return [];
+  return importsOf(source)
+    .filter((target) => target.startsWith(CONVERSION) && target !== `${CONVERSION}index.ts`)
+    .map((target) => `${source.path}: imports ${target}, and not the entrance of the conversion`);
 }
 
 /** What takes seconds with many groups is computed by the process that asks; a daemon has heartbeats to send. */
@@ -385,6 +396,7 @@ const CHECKS = [
   historyProblems,
   directionProblems,
   oldRuleProblems,
+  conversionProblems,
   purityProblems,
   nativeProblems,
   loopProblems,
@@ -462,6 +474,11 @@ describe('each rule reports a file that breaks it', () => {
         text: "/** x */\nimport { a } from '../cluster/upgrade/levels.ts';",
       },
       /only cluster knows old releases/,
+    ],
+    [
+      'an old format outside the conversion',
+      { path: 'src/cli/x.ts', text: "/** x */\nimport { a } from '../conversion/state.ts';" },
+      /not the entrance of the conversion/,
     ],
     [
       'a guardian that knows too much',

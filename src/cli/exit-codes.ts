@@ -63,6 +63,7 @@ const CODES: Partial<Readonly<Record<ProblemCode, ExitCode>>> = {
   TOO_MANY_GROUPS: EXIT.configuration,
   // systemd starts a daemon again after any other failure, without end.
   DATA_OUTDATED: EXIT.configuration,
+  DATA_NEEDS_CONVERSION: EXIT.configuration,
   NO_QUORUM: EXIT.tryAgain,
   NOT_LEADER: EXIT.tryAgain,
   NO_CLUSTER: EXIT.tryAgain,

@@ -24,7 +24,7 @@ export const DEFAULT_TIMEOUTS: Timeouts = { detectionMs: 100, leaseMs: 6_000 };
 /** A host pauses its guests, for example during a snapshot. */
 export const VIRTUAL_MACHINE_TIMEOUTS: Timeouts = { ...DEFAULT_TIMEOUTS, detectionMs: 1_000 };
 
-const LEAST: Timeouts = { detectionMs: 50, leaseMs: 300 };
+export const LEAST_TIMEOUTS: Timeouts = { detectionMs: 50, leaseMs: 300 };
 /** A longer lease probably has a wrong unit. */
 const LONGEST_LEASE_MS: Millis = 600_000;
 export const DETECTIONS_IN_A_LEASE = 3;
@@ -35,8 +35,9 @@ export function objectionTo({ detectionMs, leaseMs }: Timeouts) {
     key,
     detail: `\`${key}\` must be ${bound} ${writtenDuration(ms)}`,
   });
-  const leastLeaseMs = Math.max(LEAST.leaseMs, DETECTIONS_IN_A_LEASE * detectionMs);
-  if (detectionMs < LEAST.detectionMs) return must('detection', 'at least', LEAST.detectionMs);
+  const leastLeaseMs = Math.max(LEAST_TIMEOUTS.leaseMs, DETECTIONS_IN_A_LEASE * detectionMs);
+  if (detectionMs < LEAST_TIMEOUTS.detectionMs)
+    return must('detection', 'at least', LEAST_TIMEOUTS.detectionMs);
   if (leaseMs < leastLeaseMs) return must('lease', 'at least', leastLeaseMs);
   return leaseMs > LONGEST_LEASE_MS ? must('lease', 'at most', LONGEST_LEASE_MS) : null;
 }

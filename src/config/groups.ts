@@ -51,6 +51,7 @@ export function readGroups(
     const { name } = glance(each);
     // A copied group would also repeat each disk and address.
     if (name !== null && !uses.use('DUPLICATE_NAME', 'name', name, [...path, 'name'])) return [];
+    if (hasModule(source, path, each)) return [];
     const read = readPart(source, path, each, groupSchema);
     const policy = read && readPolicy(read);
     const owners = nodes && [...nodes].filter((node) => allowsNode(policy ?? DEFAULT_POLICY, node));
@@ -73,6 +74,24 @@ export function readGroups(
   });
   checkNeighbours(source, raw, groups);
   return groups;
+}
+
+/**
+ * Release 0.1.0 had the type `module`. A node that has run with such a file must start, and serve its other groups.
+ * The log keeps the group, which no node can run until an operator replaces the resource.
+ */
+function hasModule(source: Source, path: Path, group: unknown): boolean {
+  const at = listAt(group, 'resources').findIndex((raw) => glance(raw).type === 'module');
+  if (at < 0) return false;
+  const fault = [
+    'UNKNOWN_RESOURCE_TYPE',
+    [...path, 'resources', at, 'type'],
+    'the resource type `module` no longer exists, so this group cannot run',
+    'rewrite the module as an OCF agent, and apply the group with `type: ocf`',
+  ] as const;
+  if (source.newRules === 'error') source.error(...fault);
+  else source.tolerate(...fault);
+  return true;
 }
 
 export function checkGroupCount(source: Source, count: number): void {

@@ -36,9 +36,9 @@ export type ConfigOverrides = {
 };
 
 /**
- * Calls `warned` for each warning. On a node that has run before, conflicting claims, a wrong `critical: false` and a
- * duration without a unit are only warnings. An older release may have accepted the file, and the node must start
- * after an upgrade.
+ * Calls `warned` for each warning. On a node that has run before, conflicting claims, a wrong `critical: false`, the
+ * type `module` and a duration without a unit are only warnings. An older release may have accepted the file, and the
+ * node must start after an upgrade.
  *
  * @throws {HoldfastError} with the code of the first error, and all errors in `context.faults`
  */
@@ -81,6 +81,11 @@ export function hasGroupsOnly(raw: unknown): boolean {
   return isMap(raw) && !['cluster', 'members'].some((key) => key in raw);
 }
 
+/** A key that only the releases before 0.1.0 had, if the content has one. */
+export function earlyKeyOf(raw: unknown): string | undefined {
+  return isMap(raw) ? ['profile', 'times'].find((key) => key in raw) : undefined;
+}
+
 function readFile(
   source: Source,
   overrides: ConfigOverrides,
@@ -95,6 +100,14 @@ function readFile(
   if (hasGroupsOnly(raw)) {
     const remedy = 'for a file with groups only, run `holdfast apply -f FILE --dry-run`';
     source.error('CONFIG_INVALID', [], 'this file has no `members:`', remedy);
+    return null;
+  }
+  const early = earlyKeyOf(raw);
+  if (early !== undefined) {
+    const remedy =
+      "if this node's data are of that release too, run `holdfast cluster recover`; otherwise write `timeouts:`";
+    const detail = `\`${early}\` is a key of a release before 0.1.0`;
+    source.errorAtKey('CONFIG_UNKNOWN_KEY', [early], detail, remedy);
     return null;
   }
   const names = listAt(raw, 'members').map((member) => textAt(member, 'name') ?? '');

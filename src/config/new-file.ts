@@ -68,11 +68,15 @@ function fileText(head: string, newNode: NewNode, more: object): string {
   const { clusterId: cluster, node, interconnects, dataDirectory, socketPath } = newNode;
   const paths = { 'data-directory': dataDirectory, socket: socketPath ?? undefined };
   const timeouts = writtenTimeouts(newNode.timeouts);
-  const members = newNode.members.map(({ node: name, number, peerId, addresses }) => {
-    return { name, number, 'peer-id': peerId, addresses };
-  });
+  const members = writtenMembers(newNode.members);
   const { witness } = newNode;
   return `${head}\n${stringify({ cluster, node, ...paths, ...more, timeouts, interconnects, members, witness })}`;
+}
+
+export function writtenMembers(members: readonly Member[]): readonly object[] {
+  return members.map(({ node: name, number, peerId, addresses }) => {
+    return { name, number, 'peer-id': peerId, addresses };
+  });
 }
 
 /** Writes nothing that the daemon would refuse. @throws {HoldfastError} as `loadConfig` and `writeNewFile` */
@@ -84,6 +88,16 @@ export async function writeConfig(path: string, text: string): Promise<void> {
 /** Reads a file that a daemon has run with, perhaps one of an older release. @throws {HoldfastError} as `loadConfig` */
 export function checkedConfig(path: string, text: string, node?: NodeId): NodeConfig {
   return configOf(checkConfig(path, text, { node }, 'warning'));
+}
+
+/**
+ * Reads the file in a backup. The backup has its groups and volumes in the state, so no rule of a later release can
+ * refuse those in the file. @throws {HoldfastError} as `loadConfig`
+ */
+export function savedConfig(path: string, text: string, node: NodeId): NodeConfig {
+  const file = new Source(path, text).value;
+  const own = isMap(file) ? stringify({ ...file, groups: undefined, volumes: undefined }) : text;
+  return checkedConfig(path, own, node);
 }
 
 function configOf({ config, faults }: ReturnType<typeof checkConfig>): NodeConfig {

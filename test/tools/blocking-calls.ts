@@ -74,6 +74,7 @@ export const EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>
 const OUTSIDE_THE_SHARES = [
   'daemon/raft/io/',
   'config/',
+  'conversion/',
   'daemon/trace/',
   'mesh/identity.ts',
   'operator/server/socket.ts',

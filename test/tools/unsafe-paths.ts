@@ -85,6 +85,8 @@ export const PATH_EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, nu
   "These are the node's own files: its code, configuration, data directory and socket. See SECURITY.md.":
     {
       'config/new-file.ts': 1,
+      'conversion/early-log.ts': 1,
+      'conversion/node.ts': 6,
       'daemon/owner/io/production-agents.ts': 1,
       'daemon/raft/io/address-file.ts': 1,
       'daemon/raft/io/data-format.ts': 3,

@@ -12,11 +12,14 @@ import { FEATURE_LEVEL } from '../../cluster/level.ts';
 import { stateSchema } from '../../cluster/state.ts';
 import { loadConfig } from '../../config/load.ts';
 import { readConfigText } from '../../config/source.ts';
+import { convertedBackup } from '../../conversion/index.ts';
 import { HoldfastError, hasCode, messageOf } from '../../lib/error.ts';
 import { pin, readPinned, replaceFile } from '../../linux/host/trusted-path.ts';
 import { type CommandContext, printResult, snapshotOf } from '../command.ts';
 
 const FORMAT = 'holdfast cluster backup 1';
+/** The same format, as the releases up to 0.1.0 named it. */
+const OLD_FORMAT = 'holdfast backup 1';
 
 const backupSchema = z.object({
   takenAt: z.string(),
@@ -76,10 +79,11 @@ export async function readBackup(file: string): Promise<Backup> {
     if (!pinned.facts.isFile()) throw new Error('it is not a regular file');
     const text = await readPinned(pinned, Math.min(pinned.facts.size, MOST_BYTES));
     const { format, sha256, content } = JSON.parse(text) ?? {};
-    if (format !== FORMAT) throw new Error(`its format is not "${FORMAT}"`);
+    if (format !== FORMAT && format !== OLD_FORMAT)
+      throw new Error(`its format is not "${FORMAT}"`);
     if (sha256 !== checksum(content ?? null)) throw new Error('its checksum is wrong');
     if (content.state.level > FEATURE_LEVEL) throw new Error('a newer release wrote it');
-    return backupSchema.parse(content);
+    return backupSchema.parse(format === OLD_FORMAT ? convertedBackup(content) : content);
   } catch (cause) {
     // The parser's message would quote the file.
     const detail = cause instanceof SyntaxError ? 'it is not complete JSON' : messageOf(cause);

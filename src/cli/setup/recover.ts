@@ -1,6 +1,7 @@
 /**
  * `holdfast cluster recover` makes one survivor a cluster of its own, after the majority is lost for good. It works on
  * the data directory while the daemon is stopped. Without `--force` it only says what would be lost.
+ * The files of a release before 0.1.0 go to `convert.ts`.
  */
 
 import { join } from 'node:path';
@@ -8,6 +9,7 @@ import { hasPowerFence } from '../../cluster/power-duty.ts';
 import { membersInOrder } from '../../cluster/queries.ts';
 import { overridesOf } from '../../config/environment.ts';
 import { loadConfig } from '../../config/load.ts';
+import { readEarlyNode } from '../../conversion/index.ts';
 import { recover as recoverStore, type Survey, survey } from '../../daemon/raft/io/recovery.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { operatorName } from '../../operator/api/client.ts';
@@ -18,23 +20,25 @@ import { renderTrustSteps } from '../disks/mirror-verbs.ts';
 import type { ExitCode } from '../exit-codes.ts';
 import { renderTable } from '../render/table.ts';
 import { type Lines, paint, type Terminal } from '../render/terminal.ts';
+import { type ConvertOptions, convert } from './convert.ts';
 import { planEpochJump, renderUnread } from './epoch-jump.ts';
 
-export type RecoverOptions = {
+export type RecoverOptions = ConvertOptions & {
   readonly config: string;
   readonly node?: string;
   readonly dataDirectory?: string;
-  readonly show?: boolean;
-  readonly force?: boolean;
 };
 
 /** @throws {HoldfastError} RECOVER_*, DATA_DIRECTORY_LOCKED while the daemon runs. */
 export async function recover(context: CommandContext, options: RecoverOptions): Promise<ExitCode> {
   const { node: wanted, dataDirectory } = options;
-  const config = await loadConfig(
-    options.config,
-    overridesOf(process.env, { node: wanted, dataDirectory }),
-  );
+  const overrides = overridesOf(process.env, { node: wanted, dataDirectory });
+  const early = await readEarlyNode(options.config, overrides);
+  if (early !== null) return await convert(context, early, options);
+  const config = await loadConfig(options.config, overrides);
+  // A conversion that is repeated must not give the other members up.
+  if (options.from !== undefined)
+    throw new HoldfastError('CONVERSION_NOT_NEEDED', { node: config.node });
   const { clusterId, node } = config;
   const store = { directory: join(config.dataDirectory, 'log'), clusterId, node };
   const { terminal } = context;

@@ -6,11 +6,14 @@
 import { lookup, membersInOrder } from '../../cluster/queries.ts';
 import { restoredState } from '../../cluster/restored.ts';
 import { parseWitnessAddress } from '../../cluster/witness-address.ts';
-import { checkedConfig, restoredFileText, writeConfig } from '../../config/new-file.ts';
+import {
+  checkedConfig,
+  restoredFileText,
+  savedConfig,
+  writeConfig,
+} from '../../config/new-file.ts';
 import { createLog } from '../../daemon/raft/io/recovery.ts';
 import { HoldfastError } from '../../lib/error.ts';
-import { parseAddress } from '../../mesh/address.ts';
-import { probeTcp } from '../../mesh/libp2p/tcp-probe.ts';
 import { operatorName } from '../../operator/api/client.ts';
 import { type CommandContext, printResult } from '../command.ts';
 import { renderTrustSteps } from '../disks/mirror-verbs.ts';
@@ -21,6 +24,7 @@ import { planEpochJump, renderUnread } from './epoch-jump.ts';
 import { begin, nextSteps } from './init.ts';
 import type { JoinOptions } from './join.ts';
 import { placeOf, prepare } from './new-node.ts';
+import { findRunning } from './running-node.ts';
 
 type RestoreOptions = JoinOptions & { readonly force?: boolean };
 
@@ -33,13 +37,14 @@ export async function restore(context: CommandContext, file: string, options: Re
   if (old === undefined) {
     throw new HoldfastError('UNKNOWN_NODE', { node, members: Object.keys(saved.state.members) });
   }
-  const before = checkedConfig(file, saved.config, saved.node);
+  const before = savedConfig(file, saved.config, saved.node);
   if (before.clusterId !== saved.state.clusterId) {
     const detail = `it holds the state of ${saved.state.clusterId}, but the configuration of ${before.clusterId}`;
     throw new HoldfastError('BACKUP_UNREADABLE', { file, detail });
   }
   const place = await placeOf(options, context.socket ?? null);
-  await refuseRunning(saved);
+  const running = await findRunning(members.map(({ member }) => member));
+  if (running !== null) throw new HoldfastError('RESTORE_NODE_RUNS', running);
   const usual = Object.entries(old.addresses).map((pair) => pair.join('='));
   const addresses = await addressesOf(options.address ?? usual);
   const { epochJump, unread } = await planEpochJump(saved.state, { ...before, node });
@@ -81,16 +86,6 @@ export async function restore(context: CommandContext, file: string, options: Re
     '  holdfast online --cluster',
     ...renderTrustSteps(state),
   ]);
-}
-
-async function refuseRunning({ state }: Backup): Promise<void> {
-  const probes = membersInOrder(state).flatMap(({ member: { node, addresses } }) =>
-    Object.values(addresses).map(async (address) => {
-      const found = await probeTcp(parseAddress(address), { timeoutMs: 2_000 });
-      if (found === 'connected') throw new HoldfastError('RESTORE_NODE_RUNS', { node, address });
-    }),
-  );
-  await Promise.all(probes);
 }
 
 function renderPlan({ takenAt, state }: Backup, node: string, unread: readonly string[]): Lines {

@@ -51,6 +51,14 @@ export const CLI = {
     cause: 'recovery discards changes that only the lost members had, so it needs confirmation',
     remedy: 'check the statements above; repeat the command with `--force` if all are true',
   },
+  CONVERSION_NODE_RUNS: {
+    cause: 'something responds at the address of a node that must be stopped for the conversion',
+    remedy: 'stop the daemon of that node, and repeat the command',
+  },
+  CONVERSION_NOT_NEEDED: {
+    cause: 'the data directory is converted already, or holds no log of a release before 0.1.0',
+    remedy: 'nothing was changed; if it is the right data directory, start the daemon',
+  },
   RECOVER_NO_DATA: {
     cause: 'the data directory holds no log of this node, so there is nothing to recover from',
     remedy: 'name the data directory of a member that survived',

@@ -37,6 +37,11 @@ export const DAEMON = {
     cause: 'a newer release wrote the data, in a format that this release cannot read',
     remedy: 'start that release or a newer one; a downgrade is not possible',
   },
+  DATA_NEEDS_CONVERSION: {
+    cause: 'a release before 0.1.0 wrote the data; they are unchanged',
+    remedy:
+      'stop the daemons of all nodes, and follow the steps of `holdfast cluster recover --show`',
+  },
   DATA_OUTDATED: {
     cause:
       'the node has lost writes: its disk was rolled back to a snapshot, or a clone of it has run elsewhere',

@@ -19,7 +19,7 @@ export type Seen = {
   readonly members: readonly { readonly node: string; readonly raft: string }[];
 };
 
-const LIMIT_MS = 90_000;
+const LIMIT_MS = 240_000;
 /** The name of the operator goes into the log. A failure must never reset the machine. */
 const ENVIRONMENT = { SUDO_USER: 'operator', HOLDFAST_SELF_FENCE: 'exit' };
 

@@ -67,7 +67,8 @@ export async function raiseDataFormats(
   }
 }
 
-async function readFormats(directory: string): Promise<DataFormats | null> {
+/** Null without the file. @throws HoldfastError DATABASE_CORRUPT, DATA_DIRECTORY_UNUSABLE */
+export async function readFormats(directory: string): Promise<DataFormats | null> {
   const text = await readFile(join(directory, NAME), 'utf8').catch((cause) => {
     if (cause.code === 'ENOENT') return null;
     throw unusable(directory, cause);

@@ -33,7 +33,7 @@ export type LogReserveOptions = {
 export const RESERVE_BYTES = 16 * 1024 * 1024;
 /** Used shares of the disk. A warning ends only a little below its limit. */
 const USED = { filling: 0.8, low: 0.95, hysteresis: 0.02 };
-const NAME = 'RESERVE';
+export const RESERVE_FILE = 'RESERVE';
 /** Synced one by one, so that a batch of the log never waits for more. */
 const PIECE_BYTES = 1024 * 1024;
 const LOOK_EVERY_MS: Millis = 1_000;
@@ -57,13 +57,13 @@ export class LogReserve {
   constructor(options: LogReserveOptions) {
     this.#options = options;
     this.#bytes = options.bytes ?? RESERVE_BYTES;
-    this.#path = join(options.directory, NAME);
+    this.#path = join(options.directory, RESERVE_FILE);
   }
 
   /** Lays the reserve, now and whenever it is missing and there is free space for it, until `close`. */
   async tend(): Promise<void> {
     while (!this.#stop.signal.aborted) {
-      await this.#mutex.run(NAME, () => this.#look());
+      await this.#mutex.run(RESERVE_FILE, () => this.#look());
       await this.#pause().catch(() => undefined); // closed: the loop ends
     }
   }
@@ -74,7 +74,7 @@ export class LogReserve {
    * @throws any other error of `work`; the reason of the abort when the reserve is closed meanwhile
    */
   async lend(work: () => Promise<void>): Promise<void> {
-    await this.#mutex.run(NAME, async () => {
+    await this.#mutex.run(RESERVE_FILE, async () => {
       for (;;) {
         try {
           await this.#freeUpSpace();
@@ -176,7 +176,7 @@ export class LogReserve {
 
 /** Synced, since some file systems give the space away only then. No reserve: nothing happens. */
 export async function releaseReserve(directory: string): Promise<void> {
-  await rm(join(directory, NAME), { force: true });
+  await rm(join(directory, RESERVE_FILE), { force: true });
   await syncPath(directory);
 }
 

@@ -81,21 +81,25 @@ export async function recover(
   });
 }
 
-/**
- * For `holdfast cluster restore`: creates a log that begins with a snapshot of `state`. This node is its only voter.
- */
+/** For `holdfast cluster restore`: creates the log of a node whose state begins at index 1. */
 export async function createLog(
   { dataDirectory, clusterId, node }: Record<'dataDirectory' | 'clusterId' | 'node', string>,
   state: ClusterState,
 ): Promise<void> {
-  const configuration = { voters: [node], outgoing: [], learners: [] };
-  const snapshot = { meta: { index: 1, term: 1, configuration }, state: encodeState(state) };
-  const hardState = { term: 1, votedFor: null, commitIndex: 1 };
-  const store = await LevelLogStore.open({
-    directory: join(dataDirectory, 'log'),
-    clusterId,
-    node,
-  });
+  const options = { directory: join(dataDirectory, 'log'), clusterId, node };
+  await createLogAt(options, state, { index: 1, term: 1 });
+}
+
+/** Creates a log that begins with a snapshot of `state`. This node is its only voter. */
+export async function createLogAt(
+  options: LevelLogStoreOptions,
+  state: ClusterState,
+  { index, term }: Pick<Entry, 'index' | 'term'>,
+): Promise<void> {
+  const configuration = { voters: [options.node], outgoing: [], learners: [] };
+  const snapshot = { meta: { index, term, configuration }, state: encodeState(state) };
+  const hardState = { term, votedFor: null, commitIndex: index };
+  const store = await LevelLogStore.open(options);
   await store.append({ mark: 1, hardState, entries: [], snapshot }).finally(() => store.close());
 }
 

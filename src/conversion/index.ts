@@ -1,0 +1,7 @@
+/**
+ * The only entrance to the conversion of the early releases, which came before 0.1.0. `README.md` explains it.
+ * No code outside this folder knows their formats.
+ */
+export { convertedBackup } from './backup.ts';
+export { refuseEarlyLog } from './early-log.ts';
+export { convertNode, type EarlyNode, keptPathsOf, readEarlyNode } from './node.ts';
