@@ -8,9 +8,9 @@ import { EXIT } from '../../src/cli/exit-codes.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
 import type {
   Answer,
+  AnswerOf,
   ClusterStatus,
   MemberStatus,
-  RoleAnswer,
 } from '../../src/operator/api/operator.ts';
 import { type EmbeddedCluster, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
 import { NODES, PATIENT_TIMEOUTS } from '../tools/demo/embedded-config.ts';
@@ -63,7 +63,7 @@ async function becomes(asked: string, node: string, raft: MemberStatus['raft'] |
 test('a demoted voter follows, asks a majority through the leader, and is promoted again', async () => {
   const { owner } = await calmOf(cluster);
   const [node = '', asked = ''] = NODES.filter((other) => other !== owner);
-  const demoted = await json<RoleAnswer>(asked, 'member', 'demote', node);
+  const demoted = await json<AnswerOf<'setRole'>['data']>(asked, 'member', 'demote', node);
   expect(demoted.data).toEqual({ node, from: 'voter', to: 'learner' });
   await becomes(asked, node, 'learner');
   for (const each of NODES) {
@@ -113,7 +113,7 @@ test('the owner leaves: its group is served elsewhere, and it says that it was r
   const { owner, epoch } = await calmOf(cluster);
   expect(epoch, `the earlier chapters have moved the group\n${cluster.logs()}`).toBe(firstEpoch);
   const [asked = '', other = ''] = NODES.filter((node) => node !== owner);
-  await json<RoleAnswer>(asked, 'member', 'remove', owner);
+  await json(asked, 'member', 'remove', owner);
   left = owner;
   const next = await cluster.served({ not: owner, after: epoch });
   expect([asked, other]).toContain(next.node);

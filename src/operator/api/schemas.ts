@@ -459,13 +459,11 @@ export type MoveAnswer = z.infer<typeof moveAnswer>;
 const restartAnswer = fields({
   epoch: epoch.describe('the restart is complete when the group is served in a later epoch'),
 });
-export type RestartAnswer = z.infer<typeof restartAnswer>;
 
 const confirmOffAnswer = fields({
   leases: list(name).describe('the nodes whose extended lease has ended'),
   groups: list(name).describe('the groups that no longer wait for a power fence'),
 });
-export type ConfirmOffAnswer = z.infer<typeof confirmOffAnswer>;
 
 const orderAnswer = fields({
   epoch,
@@ -474,7 +472,6 @@ const orderAnswer = fields({
 export type OrderAnswer = z.infer<typeof orderAnswer>;
 
 const roleAnswer = fields({ node: name, from: roleSchema, to: roleSchema });
-export type RoleAnswer = z.infer<typeof roleAnswer>;
 
 const token = text.describe('a secret that lets one node join; the cluster does not store it');
 const inviteAnswer = fields({ ...invitationFields, usedBy: name.nullable(), token });
