@@ -19,7 +19,6 @@ import type { Command, CommandOf } from '../../cluster/command.ts';
 import { criticalIn } from '../../cluster/critical.ts';
 import type { GroupDefinition } from '../../cluster/definition.ts';
 import { withNeeds } from '../../cluster/dependencies.ts';
-import { OUTAGE_LEVEL } from '../../cluster/level.ts';
 import { newAddressesOf } from '../../cluster/new-addresses.ts';
 import { openEditOf } from '../../cluster/open-edit.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
@@ -579,15 +578,13 @@ export class OwnedGroup extends Part<keyof Node> {
 
   private recordService(now: Millis): void {
     const ended = this.service.observe(serviceFactsOf(this.node, this, now), now);
-    if (ended === null || this.node.replica.state.level < OUTAGE_LEVEL) return;
-    this.effects.push(resumedReport(this.context, ended));
+    if (ended !== null) this.effects.push(resumedReport(this.context, ended));
   }
 
   private dated(command: CommandOf<'stopped'>, now: Millis): Command {
     this.recordService(now);
     const unservedMs = this.service.unservedMs(now);
-    if (unservedMs === null || this.node.replica.state.level < OUTAGE_LEVEL) return command;
-    return { ...command, unservedMs };
+    return unservedMs === null ? command : { ...command, unservedMs };
   }
 
   private sendHeldReport(): void {

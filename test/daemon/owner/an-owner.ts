@@ -1,5 +1,6 @@
 /** The groups and the lease of n1, driven by hand. The test plays the log, the leader, the guardian and the agents. */
 import type { Command } from '../../../src/cluster/command.ts';
+import { MINIMUM_LEVEL } from '../../../src/cluster/level.ts';
 import type { ClusterState } from '../../../src/cluster/state.ts';
 import type { Effect } from '../../../src/daemon/effects.ts';
 import { LeaseHolder, type LeaseHolderEvent } from '../../../src/daemon/lease/lease-holder.ts';
@@ -190,7 +191,7 @@ type Action = {
 
 /** It has got `web` in epoch 1, and has asked for a lease. */
 export function newOwner(comebackMs?: number): Owner {
-  const owner = new Owner(founded, comebackMs);
+  const owner = new Owner({ ...founded, level: MINIMUM_LEVEL }, comebackMs);
   owner.step({ kind: 'caught-up' });
   owner.commit(assign('web', 0, 'n1'));
   return owner;

@@ -1,6 +1,5 @@
 /** One ownership between run, lease and guardian: what the guardian is told, and when. */
 import { describe, expect, it } from 'vitest';
-import { BASE_LEVEL } from '../../../src/cluster/level.ts';
 import { waitSentences } from '../../../src/operator/explain/wait-times.ts';
 import { assign, founded } from '../../cluster/a-cluster.ts';
 import { ofKind, TIMEOUTS } from '../a-node.ts';
@@ -60,7 +59,7 @@ it('a quick restart is reported after its end, and a slow one while it runs', ()
   }
   quick.finish();
   slow.wait(200);
-  expect(quick.submitted).toMatchObject([{ kind: 'repair' }, { kind: 'serving' }]);
+  expect(quick.submitted.map(({ kind }) => kind)).toEqual(['repair', 'serving', 'resumed']);
   expect(slow.submitted).toMatchObject([{ kind: 'repair' }]);
 });
 
@@ -185,9 +184,7 @@ it('a release that comes just before the end of a restarting daemon is left to t
 
 it('a recovery is reported as a phase of its own', () => {
   const phases = ['application', 'recover', 'serve'];
-  const owner = new Owner({ ...founded, level: BASE_LEVEL });
-  owner.step({ kind: 'caught-up' });
-  owner.commit(assign('web', 0, 'n1'));
+  const owner = newOwner();
   owner.acknowledge();
   while (!owner.asked('start').includes('app')) owner.finishOne();
   const times = { startedMs: 0, spawnedMs: 100, endedMs: 900 };

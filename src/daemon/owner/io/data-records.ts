@@ -5,7 +5,7 @@ import { clipped } from '../../../cluster/apply/result.ts';
 import type { Command } from '../../../cluster/command.ts';
 import { expectedData, unsafeRestartIn } from '../../../cluster/data-past.ts';
 import { namesOf } from '../../../cluster/dependencies.ts';
-import { COLLATION_LEVEL, CONTAINER_LEVEL, PROGRAM_LEVEL } from '../../../cluster/level.ts';
+import { COLLATION_LEVEL, CONTAINER_LEVEL } from '../../../cluster/level.ts';
 import { programsOnData } from '../../../cluster/new-programs.ts';
 import { groupOf } from '../../../cluster/queries.ts';
 import type { DataRecord } from '../../../cluster/service-data.ts';
@@ -29,12 +29,11 @@ type Log = {
 /** After its action has ended, a proposal is repeated for at most this long. */
 const PROPOSAL_TIMEOUT_MS: Millis = 5_000;
 
-/** Leaves out the fields that an older member would refuse. */
+/** Leaves out the fields that a member of the previous release would refuse. */
 function atLevel(level: number, record: DataRecord): DataRecord {
   if (level >= COLLATION_LEVEL) return record;
   const { sorting: _sorting, ips: _ips, ...unsorted } = record;
-  const { program: _program, needs: _needs, ...oldest } = unsorted;
-  return level >= PROGRAM_LEVEL ? unsorted : oldest;
+  return unsorted;
 }
 
 export function dataRecordsOf(

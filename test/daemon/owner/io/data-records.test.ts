@@ -2,7 +2,6 @@ import { expect, it, vi } from 'vitest';
 import type { Applied } from '../../../../src/cluster/apply/apply.ts';
 import type { Command } from '../../../../src/cluster/command.ts';
 import {
-  BASE_LEVEL,
   COLLATION_LEVEL,
   CONTAINER_LEVEL,
   levelNeeded,
@@ -60,7 +59,7 @@ it('proposes a finding about a restart only if the cluster does not have it', ()
   expect(submit.mock.calls).toMatchObject([[{ unsafe: 'a typo' }, expect.any(Number)]]);
 });
 
-it.each([BASE_LEVEL, PROGRAM_LEVEL, COLLATION_LEVEL])(
+it.each([PROGRAM_LEVEL, COLLATION_LEVEL])(
   'proposes as much of a record as level %d knows',
   async (level) => {
     const submit = vi.fn(async (_: Command): Promise<Applied> => ({ ok: true, epoch: 7 }));
