@@ -5,9 +5,9 @@
  * costs at worst one `holdfast data accept --empty`. From `BASE_LEVEL` on, each service has an entry in its group.
  */
 import type { GroupDefinition, ResourceDefinition } from './definition.ts';
-import { BASE_LEVEL } from './level.ts';
 import type { ExpectedData, ServiceData } from './service-data.ts';
 import type { ClusterState, GroupState } from './state.ts';
+import { BASE_LEVEL } from './upgrade/levels.ts';
 
 /** The types whose manifest has `service`. */
 const SERVICE_TYPES = ['mariadb', 'mysql', 'nginx', 'opensmtpd', 'postgresql', 'redis', 'samba'];

@@ -4,9 +4,10 @@ import { decodeState, encodeState } from '../../src/cluster/codec.ts';
 import type { Command } from '../../src/cluster/command.ts';
 import { expectedData, servicesOf } from '../../src/cluster/data-past.ts';
 import type { ResourceDefinition } from '../../src/cluster/definition.ts';
-import { BASE_LEVEL, COLLATION_LEVEL, levelNeeded } from '../../src/cluster/level.ts';
+import { COLLATION_LEVEL, levelNeeded } from '../../src/cluster/level.ts';
 import { restoredState } from '../../src/cluster/restored.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
+import { BASE_LEVEL } from '../../src/cluster/upgrade/levels.ts';
 import { MANIFESTS } from '../../src/resources/manifests.ts';
 import {
   applyAll,

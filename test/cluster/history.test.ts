@@ -2,10 +2,10 @@
 import { expect, test } from 'vitest';
 import { applyEntry } from '../../src/cluster/apply/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
-import { OUTAGE_LEVEL } from '../../src/cluster/level.ts';
 import { leftBehind } from '../../src/cluster/predecessor.ts';
 import { revisionsOf } from '../../src/cluster/queries.ts';
 import { type ClusterState, INTERRUPTION_LIMIT, REVISION_LIMIT } from '../../src/cluster/state.ts';
+import { OUTAGE_LEVEL } from '../../src/cluster/upgrade/levels.ts';
 import { withTimeToStart } from '../../src/owner/start-time.ts';
 import { applyAll, assign, definition, founded, group, serving } from './a-cluster.ts';
 

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { BASE_LEVEL, ROUTED_LEVEL } from '../../src/cluster/level.ts';
 import {
   beginChange,
   DEFAULT_TIMEOUTS,
@@ -9,6 +8,7 @@ import {
   objectionTo,
   type Timing,
 } from '../../src/cluster/timing.ts';
+import { BASE_LEVEL, ROUTED_LEVEL } from '../../src/cluster/upgrade/levels.ts';
 import { settingChanges } from '../../src/cluster/wanted/settings.ts';
 import { applyAll, founded, refusal } from './a-cluster.ts';
 

@@ -1,8 +1,9 @@
 /** What a file may say about a routed address, and what follows from it in the cluster. */
 import { describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
-import { levelNeeded, ROUTED_LEVEL } from '../../src/cluster/level.ts';
+import { levelNeeded } from '../../src/cluster/level.ts';
 import { routeStepsIn } from '../../src/cluster/routed.ts';
+import { ROUTED_LEVEL } from '../../src/cluster/upgrade/levels.ts';
 import { checkGroupsFile } from '../../src/config/groups-file.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 

@@ -4,10 +4,10 @@
  */
 import type { Command } from '../../src/cluster/command.ts';
 import type { GroupDefinition } from '../../src/cluster/definition.ts';
-import { BASE_LEVEL, GENERATION_LEVEL } from '../../src/cluster/level.ts';
 import { type MirrorState, mirrorOf } from '../../src/cluster/mirror.ts';
 import type { Generation } from '../../src/cluster/mirror-generation.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
+import { BASE_LEVEL, GENERATION_LEVEL } from '../../src/cluster/upgrade/levels.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import type { Epoch, NodeId } from '../../src/lib/ids.ts';
 import { MIB } from '../../src/mirror/geometry.ts';

@@ -1,6 +1,6 @@
 /** States of the group `web` with the mirror `disk`, whose legs are on n1 and n2. It prefers n1. */
 import type { Command } from '../../src/cluster/command.ts';
-import { BASE_LEVEL } from '../../src/cluster/level.ts';
+import { BASE_LEVEL } from '../../src/cluster/upgrade/levels.ts';
 import { applyAll, assign, definition, founded, onN1 } from '../cluster/a-cluster.ts';
 
 const mirror = { group: 'web', resource: 'disk' };

@@ -1,6 +1,6 @@
 /** The feature level of a cluster that has had no epoch yet. */
 import { expect, it } from 'vitest';
-import { BASE_LEVEL, FEATURE_LEVEL, FIRST_LEVEL } from '../../src/cluster/level.ts';
+import { FEATURE_LEVEL, FIRST_LEVEL, MINIMUM_LEVEL } from '../../src/cluster/level.ts';
 import { bootstrap } from '../../src/planner/bootstrap.ts';
 import { applyAll, definition, founded, member } from '../cluster/a-cluster.ts';
 import { alive, dead, Leader, type Seen } from './a-plan.ts';
@@ -21,7 +21,7 @@ it('rises before a group is defined, even if a member is not heard', () => {
 });
 
 it('rises only to the level of a member that runs the previous release', () => {
-  expect(proposed(alive({ level: BASE_LEVEL }))).toEqual([`level ${BASE_LEVEL}`]);
+  expect(proposed(alive({ level: MINIMUM_LEVEL }))).toEqual([`level ${MINIMUM_LEVEL}`]);
 });
 
 it('stays while a member that has joined knows no higher one', () => {

@@ -2,9 +2,10 @@
 import { describe, expect, it } from 'vitest';
 import { apply } from '../../src/cluster/apply/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
-import { CONTAINER_LEVEL, isTooNew, PROGRAM_LEVEL } from '../../src/cluster/level.ts';
+import { CONTAINER_LEVEL, isTooNew } from '../../src/cluster/level.ts';
 import { policyOf } from '../../src/cluster/policy.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
+import { PROGRAM_LEVEL } from '../../src/cluster/upgrade/levels.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { canRestart } from '../../src/planner/group-verbs.ts';
 import { canMove } from '../../src/planner/planner.ts';

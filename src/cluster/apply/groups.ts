@@ -11,7 +11,7 @@ import { differenceOf, interrupts } from '../difference.ts';
 import { writersFor } from '../disk-past.ts';
 import { formerDefinitions, mayChangeInPlace, withoutEdit } from '../edit.ts';
 import { excessOfGroups } from '../group-limit.ts';
-import { BASE_LEVEL, NEW_PROGRAM_LEVEL, ROLLBACK_LEVEL } from '../level.ts';
+import { NEW_PROGRAM_LEVEL } from '../level.ts';
 import { isName, NAME_RULE } from '../name.ts';
 import { withAddedAddresses } from '../new-addresses.ts';
 import { groupsNeededBy } from '../policy.ts';
@@ -26,6 +26,7 @@ import {
   RESTORABLE_LIMIT,
   REVISION_LIMIT,
 } from '../state.ts';
+import { BASE_LEVEL, ROLLBACK_LEVEL } from '../upgrade/levels.ts';
 import { volumeOf, volumesUsedBy } from '../volume-queries.ts';
 import { onWitnessDisk } from '../witness-disk.ts';
 import { accept, acceptGroup, type GroupRule, type Rule, refuse, without } from './result.ts';

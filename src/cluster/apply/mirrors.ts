@@ -11,7 +11,6 @@ import { isEqual } from '../../lib/equal.ts';
 import type { NodeId } from '../../lib/ids.ts';
 import { mapValues } from '../../lib/map.ts';
 import type { CommandOf } from '../command.ts';
-import { GENERATION_LEVEL } from '../level.ts';
 import {
   currentLegs,
   isMirror,
@@ -31,6 +30,7 @@ import {
 import { type Generation, hasReached, lacksGeneration } from '../mirror-generation.ts';
 import { memberOf } from '../queries.ts';
 import type { ClusterState, GroupState, HistoryEntry } from '../state.ts';
+import { GENERATION_LEVEL } from '../upgrade/levels.ts';
 import { type ApplyResult, acceptGroup, type GroupRule, refuse, without } from './result.ts';
 
 type Named = MirrorName & { readonly node: NodeId };

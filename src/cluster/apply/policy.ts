@@ -5,9 +5,10 @@ import { withBareTimeoutsNoted } from '../bare-timeouts.ts';
 import { withFirstDataEntries } from '../data-past.ts';
 import { acceptLateWrites } from '../disk-past.ts';
 import { distinctionAt } from '../identity.ts';
-import { BASE_LEVEL, FEATURE_LEVEL, UNIT_LEVEL } from '../level.ts';
+import { FEATURE_LEVEL, UNIT_LEVEL } from '../level.ts';
 import { groupOf, inMaintenance, memberOf, modeOf } from '../queries.ts';
 import type { GroupState } from '../state.ts';
+import { BASE_LEVEL } from '../upgrade/levels.ts';
 import {
   accept,
   acceptGroup,

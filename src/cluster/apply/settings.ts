@@ -2,11 +2,11 @@
 
 import { durationText } from '../../lib/duration.ts';
 import type { CommandOf } from '../command.ts';
-import { ROUTED_LEVEL } from '../level.ts';
 import { isName, NAME_RULE } from '../name.ts';
 import { lookup, memberOf, membersInOrder } from '../queries.ts';
 import type { ClusterState } from '../state.ts';
 import { beginChange, nextStep, objectionTo } from '../timing.ts';
+import { ROUTED_LEVEL } from '../upgrade/levels.ts';
 import { allVolumes } from '../volume-queries.ts';
 import { accept, type Rule, refuse, withMember, without } from './result.ts';
 

@@ -8,9 +8,9 @@ import { MAX_EPOCH, type NodeId } from '../../lib/ids.ts';
 import type { CommandOf, MemberReport } from '../command.ts';
 import { withMembersOnly } from '../file-locks/table.ts';
 import { clashOf } from '../initiators.ts';
-import { BASE_LEVEL } from '../level.ts';
 import { extensionOfNode, lookup, memberOf } from '../queries.ts';
 import type { ClusterState, VolumeMember, VolumeState } from '../state.ts';
+import { BASE_LEVEL } from '../upgrade/levels.ts';
 import { allVolumes, groupsOn, isQuiet, membershipOf } from '../volume-queries.ts';
 import {
   type ApplyResult,

@@ -442,9 +442,8 @@ function stateOfLeg(state: ClusterState, node: NodeId, disk: Disk | null): Trust
   if (!expected || whyOtherLeg(disk.label, expected) !== null) return 'unknown';
   if (legOf(mirror, node)?.isRolledBack) return 'rolled-back';
   const known = legOf(mirror, node)?.state ?? 'unknown';
-  const { generation = null, era } = disk;
-  if (known !== 'current' || era === undefined) return known;
-  return whyRolledBack({ generation, era }, leastAgeOf(mirror)) === null ? known : 'rolled-back';
+  if (known !== 'current') return known;
+  return whyRolledBack(disk, leastAgeOf(mirror)) === null ? known : 'rolled-back';
 }
 
 /** @throws {HoldfastError} MIRROR_WRONG_DISK unless the disk is a leg of this node that no other mirror uses */

@@ -1,8 +1,8 @@
 /** The log's rules for the members of a volume, one by one. The exploration tries them together. */
 import { describe, expect, it } from 'vitest';
 import type { Command, CommandOf, MemberReport } from '../../../src/cluster/command.ts';
-import { BASE_LEVEL } from '../../../src/cluster/level.ts';
 import type { VolumeState } from '../../../src/cluster/state.ts';
+import { BASE_LEVEL } from '../../../src/cluster/upgrade/levels.ts';
 import { former, GENERATION, member, volume } from '../../volume/a-volume-state.ts';
 import { applyAll, assign, founded, refusal } from '../a-cluster.ts';
 

@@ -2,7 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import { decodeEnvelope } from '../../../src/cluster/codec.ts';
 import type { Command } from '../../../src/cluster/command.ts';
-import { BASE_LEVEL, MINIMUM_LEVEL } from '../../../src/cluster/level.ts';
+import { MINIMUM_LEVEL } from '../../../src/cluster/level.ts';
+import { BASE_LEVEL } from '../../../src/cluster/upgrade/levels.ts';
 import type { Asker, Effect } from '../../../src/daemon/effects.ts';
 import { Proposals, type ProposalsEvent } from '../../../src/daemon/raft/proposals.ts';
 import { applyAll, serving } from '../../cluster/a-cluster.ts';

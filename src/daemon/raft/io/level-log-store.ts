@@ -21,7 +21,6 @@
 
 import type { z } from 'zod';
 import { formatOf } from '../../../cluster/codec.ts';
-import { BASE_LEVEL } from '../../../cluster/level.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis, NodeId } from '../../../lib/ids.ts';
 import { counter, fields, name } from '../../../lib/schema.ts';
@@ -39,6 +38,9 @@ import { noteDurableLengths } from './durable-length.ts';
 import { isDiskFull, LogReserve, type LogReserveOptions, releaseReserve } from './log-reserve.ts';
 import { type Database, openDatabase } from './open-database.ts';
 import { seal, sealBytes, unseal, unsealBytes } from './record.ts';
+
+/** The previous release refuses a directory that names a lower format, so no upgrade could be taken back. */
+const LEAST_FORMAT = 2;
 
 const OWNER = 'owner';
 const HARD_STATE = 'hard-state';
@@ -92,7 +94,7 @@ export class LevelLogStore implements LogStore {
   private constructor(database: Database, directory: string, { store }: DataFormats) {
     this.#database = database;
     this.#directory = directory;
-    this.#neededFormats = { store, entry: BASE_LEVEL, state: BASE_LEVEL };
+    this.#neededFormats = { store, entry: LEAST_FORMAT, state: LEAST_FORMAT };
   }
 
   /**

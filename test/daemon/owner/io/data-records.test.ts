@@ -1,12 +1,8 @@
 import { expect, it, vi } from 'vitest';
 import type { Applied } from '../../../../src/cluster/apply/apply.ts';
 import type { Command } from '../../../../src/cluster/command.ts';
-import {
-  COLLATION_LEVEL,
-  CONTAINER_LEVEL,
-  levelNeeded,
-  PROGRAM_LEVEL,
-} from '../../../../src/cluster/level.ts';
+import { COLLATION_LEVEL, CONTAINER_LEVEL, levelNeeded } from '../../../../src/cluster/level.ts';
+import { PROGRAM_LEVEL } from '../../../../src/cluster/upgrade/levels.ts';
 import { dataRecordsOf } from '../../../../src/daemon/owner/io/data-records.ts';
 import { definition, group, resource, takingOver } from '../../../cluster/a-cluster.ts';
 
