@@ -21,6 +21,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { EXIT } from '../../src/cli/exit-codes.ts';
+import { DATA_FORMATS } from '../../src/daemon/raft/io/data-format.ts';
 import { noteFirstStart } from '../../src/daemon/raft/io/first-start.ts';
 import { RESERVE_BYTES } from '../../src/daemon/raft/io/log-reserve.ts';
 import type { ProblemCode } from '../../src/lib/problems.ts';
@@ -187,7 +188,7 @@ describe('data of a newer release', () => {
   test('are refused before anything is opened, and not a byte of them changes', async () => {
     await writeSoundLog(place);
     const note = join(logOf(place), 'FORMAT');
-    const { store, entry, state } = JSON.parse(readFileSync(note, 'utf8'));
+    const { store, entry, state } = DATA_FORMATS;
     writeFileSync(note, JSON.stringify({ store, entry: entry + 1, state }));
     await refusedAs('DATA_FORMAT_UNKNOWN', `entry ${entry + 1}`, { data: 'same bytes' });
   });
