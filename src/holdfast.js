@@ -13,7 +13,8 @@ import { fileURLToPath } from 'node:url';
 // Without a listener, Node answers this signal with a debugger that every local user can reach.
 process.on('SIGUSR1', () => {});
 
-const LEAST_NODE = 26;
+/** The log needs `zlib.crc32c`. */
+const [LEAST_MAJOR, LEAST_MINOR] = [26, 14];
 /** EX_UNAVAILABLE of sysexits.h: neither a cluster nor a configuration is to blame. */
 const UNAVAILABLE = 69;
 
@@ -52,21 +53,22 @@ const needsOptions =
   !process.execArgv.includes('--no-flush-bytecode');
 
 const here = fileURLToPath(import.meta.url);
-const major = Number(process.versions.node.split('.')[0]);
+const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
+const isNodeFit = major > LEAST_MAJOR || (major === LEAST_MAJOR && minor >= LEAST_MINOR);
 
 if (!bundled && /[\\/]node_modules[\\/]/.test(here)) {
   fail(
     'holdfast is installed below node_modules without being bundled, and Node does not run TypeScript there',
     'install a bundled package, or run it from a checkout: git clone, npm install, node src/holdfast.js',
   );
-} else if (major >= LEAST_NODE && needsOptions) {
+} else if (isNodeFit && needsOptions) {
   if (cpuShare() < LEAST_CPU_SHARE) await hurry();
   restartWith(process.execPath, ...process.execArgv, ...DAEMON_OPTIONS);
-} else if (major >= LEAST_NODE && process.argv[2] === '--release-mirrors') {
+} else if (isNodeFit && process.argv[2] === '--release-mirrors') {
   // Only the guardian's program runs this.
   const { main } = await import('./daemon/mirror/io/release-mirrors.ts');
   await main(process.argv.slice(3));
-} else if (major >= LEAST_NODE) {
+} else if (isNodeFit) {
   const endSignal = firstEndSignal();
   const { runCommandLine } = await import('./cli/main.ts');
   await runCommandLine(process.argv.slice(2), async () => {
@@ -79,7 +81,7 @@ if (!bundled && /[\\/]node_modules[\\/]/.test(here)) {
   if (existsSync(node) && realpathSync(node) !== process.execPath) restartWith(node);
   else {
     fail(
-      `holdfast needs Node ${LEAST_NODE} or newer; this is ${process.versions.node}`,
+      `holdfast needs Node ${LEAST_MAJOR}.${LEAST_MINOR} or newer; this is ${process.versions.node}`,
       'run `npm install` beside package.json, which brings the right one, or install a newer Node',
     );
   }
