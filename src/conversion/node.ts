@@ -5,7 +5,7 @@
  * The last rename completes the conversion. Until then no daemon starts, and the command can be repeated.
  */
 import { rename, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { apply } from '../cluster/apply/apply.ts';
 import type { CommandOf } from '../cluster/command.ts';
 import { interconnectsOf } from '../cluster/definition.ts';
@@ -24,7 +24,7 @@ import { createLogAt } from '../daemon/raft/io/recovery.ts';
 import { HoldfastError, messageOf } from '../lib/error.ts';
 import type { NodeId } from '../lib/ids.ts';
 import { mapValues } from '../lib/map.ts';
-import { lchown, readdir, realpath, stat } from '../linux/files.ts';
+import { lchown, lstat, readdir, realpath, stat } from '../linux/files.ts';
 import { replaceFile } from '../linux/host/trusted-path.ts';
 import { convertedFileText } from './configuration.ts';
 import { type EarlyLog, exists, logPathsOf, readEarlyLog } from './early-log.ts';
@@ -74,6 +74,8 @@ export async function convertNode(early: EarlyNode, decision: Decision): Promise
   };
   // With the old log back in its place, each step from here on starts from the same files.
   if (!(await exists(log))) await rename(kept, log).catch(refuse);
+  if (!(await isPlainDirectory(log)))
+    refuse(`${log} is a link or a mount point; replace it by a directory with its files`);
   if (await exists(kept)) refuse(`${kept} is left from an earlier conversion; move it away`);
   await rm(draft, { recursive: true, force: true }).catch(refuse);
   const store = { directory: draft, clusterId, node };
@@ -87,6 +89,12 @@ export async function convertNode(early: EarlyNode, decision: Decision): Promise
   await syncPath(kept).catch(refuse);
   await rename(draft, log).catch(refuse);
   await syncPath(log).catch(refuse);
+}
+
+/** A rename cannot move a mount point, and would leave the disk behind a link. */
+async function isPlainDirectory(path: string): Promise<boolean> {
+  const [own, parent] = await Promise.all([lstat(path), stat(dirname(path))]);
+  return own.isDirectory() && own.dev === parent.dev;
 }
 
 /** A recovery that all members survive. The epochs jump, because another node's log may go further. */

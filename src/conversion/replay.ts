@@ -34,6 +34,7 @@ const UNCHANGED = [
   'recover',
   'set-mode',
   'set-capacity',
+  'set-initiators',
   'set-interconnect',
   'set-volume-mode',
   'delete-volume',

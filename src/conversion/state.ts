@@ -17,7 +17,7 @@ import {
   type MemberState,
 } from '../cluster/state.ts';
 import { firstTiming } from '../cluster/timing.ts';
-import { counter, epoch, finite, name, table } from '../lib/schema.ts';
+import { counter, epoch, finite, list, name, table, text } from '../lib/schema.ts';
 import { groupSchema, volumeSchema } from './definitions.ts';
 import { readAs } from './read.ts';
 import { committedTimesSchema } from './timeouts.ts';
@@ -28,6 +28,7 @@ const member = z
     mode: modeSchema,
     role: roleSchema,
     capacity: table(finite).nullable().default(null),
+    initiators: list(text).optional(),
     reboot: z.object({ wasOnline: z.boolean() }).optional(),
   })
   .transform(({ reboot, ...rest }): MemberState => {
@@ -93,6 +94,22 @@ const stateSchema = z
     }),
   );
 
+const twinsSchema = z.object({
+  members: table(z.object({ sharedWithRemoved: list(text).default([]) })),
+});
+
+/**
+ * A member noted the initiator names that it shared with a removed machine, but not with which one. Today they stand
+ * in that machine's tombstone. The newest one takes them, so the member stays barred from disks.
+ */
+function withRemovedTwins(state: ClusterState, early: unknown): ClusterState {
+  const { members } = readAs(twinsSchema, early, 'CORRUPT_SNAPSHOT');
+  const initiators = Object.values(members).flatMap((twin) => twin.sharedWithRemoved);
+  const newest = state.removed.at(-1);
+  if (newest === undefined || initiators.length === 0) return state;
+  return { ...state, removed: state.removed.with(-1, { ...newest, initiators }) };
+}
+
 /** Release 0.1.0 has given a new meaning to the same format number. Its states have a key that the early ones lack. */
 export function isEarlyState(state: unknown): boolean {
   return (
@@ -102,5 +119,5 @@ export function isEarlyState(state: unknown): boolean {
 
 /** @throws HoldfastError CORRUPT_SNAPSHOT */
 export function convertedState(early: unknown): ClusterState {
-  return readAs(stateSchema, early, 'CORRUPT_SNAPSHOT');
+  return withRemovedTwins(readAs(stateSchema, early, 'CORRUPT_SNAPSHOT'), early);
 }

@@ -1,6 +1,11 @@
 /** The early releases had twelve times. Two of them remain, and the others now follow from those. */
 import { z } from 'zod';
-import { DETECTIONS_IN_A_LEASE, LEAST_TIMEOUTS, type Timeouts } from '../cluster/timing.ts';
+import {
+  DEFAULT_TIMEOUTS,
+  DETECTIONS_IN_A_LEASE,
+  LEAST_TIMEOUTS,
+  type Timeouts,
+} from '../cluster/timing.ts';
 import { duration } from '../resources/values.ts';
 import { readAs } from './read.ts';
 
@@ -34,9 +39,9 @@ export function timeoutsInFile(file: unknown): Timeouts | null {
   });
 }
 
-/** It only lengthens a time, so it causes no failover that the old times would have avoided. */
+/** Today the grace after a loss of the majority follows from the lease, so a lease gets at least today's default. */
 function nearestAllowed(old: Timeouts): Timeouts {
   const detectionMs = Math.ceil(Math.max(old.detectionMs, LEAST_TIMEOUTS.detectionMs));
-  const leastLeaseMs = Math.max(LEAST_TIMEOUTS.leaseMs, DETECTIONS_IN_A_LEASE * detectionMs);
+  const leastLeaseMs = Math.max(DEFAULT_TIMEOUTS.leaseMs, DETECTIONS_IN_A_LEASE * detectionMs);
   return { detectionMs, leaseMs: Math.ceil(Math.max(old.leaseMs, leastLeaseMs)) };
 }

@@ -1,6 +1,6 @@
 /** The conversion of one node's files, also when it is interrupted. */
 import { once } from 'node:events';
-import { chownSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { chownSync, readFileSync, renameSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { contextOf } from '../../src/cli/command.ts';
@@ -60,7 +60,7 @@ describe.each(['node1', 'node3'])('%s, with node1 as the source', (node) => {
       expect(await loadConfig(config, place)).toMatchObject({
         invited: true,
         members: Object.values(factsOf(RELEASE).peerIds).map((peerId) => ({ peerId })),
-        timeouts: { detectionMs: 1_000, leaseMs: 3_000 },
+        timeouts: { detectionMs: 1_000, leaseMs: 6_000 },
       });
       const found = survey({ ...place, directory: log });
       const lastEpoch = (factsOf(RELEASE).epochs['jobs'] ?? 0) + 1_000;
@@ -109,4 +109,13 @@ it('refuses while something listens at an address of the node', async () => {
   const context = { ...contextOf({}), print: () => undefined };
   const options = { config, dataDirectory: place.dataDirectory, from: 'node1', force: true };
   await expect(recover(context, options)).rejects.toThrow('CONVERSION_NODE_RUNS');
+});
+
+it('a log behind a link is refused before anything changes', async () => {
+  const { config, log, convert } = storedNode('node1');
+  renameSync(log, `${log}-elsewhere`);
+  symlinkSync(`${log}-elsewhere`, log);
+  const before = readFileSync(config, 'utf8');
+  await expect(convert('node1')).rejects.toThrow('a link or a mount point');
+  expect(readFileSync(config, 'utf8')).toBe(before);
 });

@@ -70,10 +70,10 @@ it('a volume keeps its definition and its mode, and each of its joins counts as 
 });
 
 it('the last change of the times counts', () => {
-  const wanted = { times: { detectionMs: 400, leaseMs: 5_000, heartbeatMs: 50 }, measured: null };
+  const wanted = { times: { detectionMs: 400, leaseMs: 7_000, heartbeatMs: 50 }, measured: null };
   expect(after({ kind: 'set-times', wanted }).timing?.inForce).toEqual({
     detectionMs: 400,
-    leaseMs: 5_000,
+    leaseMs: 7_000,
   });
 });
 
@@ -84,12 +84,12 @@ it('a malformed entry is refused', () => {
 
 it.each([
   [{}, null],
-  [{ profile: 'fast' }, { detectionMs: 140, leaseMs: 420 }],
-  [{ times: 'measured' }, { detectionMs: 1_000, leaseMs: 3_000 }],
-  [{ times: { lease: '4s', heartbeat: '20ms' } }, { detectionMs: 140, leaseMs: 4_000 }],
+  [{ profile: 'fast' }, { detectionMs: 140, leaseMs: 6_000 }],
+  [{ times: 'measured' }, { detectionMs: 1_000, leaseMs: 6_000 }],
+  [{ times: { lease: '8s', heartbeat: '20ms' } }, { detectionMs: 140, leaseMs: 8_000 }],
   [
-    { profile: 'safe', times: { detection: 500 } },
-    { detectionMs: 500, leaseMs: 2_100 },
+    { profile: 'safe', times: { detection: 2_500 } },
+    { detectionMs: 2_500, leaseMs: 7_500 },
   ],
 ])('the file %j has the timeouts %j', (file, timeouts) => {
   expect(timeoutsInFile(file)).toEqual(timeouts);

@@ -47,8 +47,8 @@ async function open(release: Release, directory: string, node: string): Promise<
 }
 
 function timeoutsOf(release: Release) {
-  // The profile `safe` had a lease of 2.1 s, which is less than three detections.
-  if (!isSince(release, '2363c02e')) return { detectionMs: 1_000, leaseMs: 3_000 };
+  // The profile `safe` had a lease of 2.1 s, which is less than today's default.
+  if (!isSince(release, '2363c02e')) return { detectionMs: 1_000, leaseMs: 6_000 };
   return { detectionMs: 2_000, leaseMs: 6_000 };
 }
 

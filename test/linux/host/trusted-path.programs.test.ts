@@ -68,7 +68,10 @@ beforeEach(() => {
 
 afterEach(() => {
   expect(filesOfRoot()).toBe(unharmed);
-  expect(shell(`find /proc/${process.pid}/fd/ -ignore_readdir_race -lname '${top}*'`)).toBe('');
+  // The pipes of this very command may close meanwhile, which `ls` only reports.
+  const descriptors = shell(`ls -l /proc/${process.pid}/fd/ 2>&1 || true`);
+  expect(descriptors).toContain(' 0 -> ');
+  expect(descriptors).not.toContain(top);
 });
 
 it('a handle leads to its directory after a link has taken the name', async () => {

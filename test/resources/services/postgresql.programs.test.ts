@@ -115,7 +115,8 @@ it('settings on a local disk give a warning, and do not prevent a start', async 
   await service.shell(`mkdir $home/local $data/conf.d; touch $home/local/own.conf
     echo "include_dir = 'conf.d'  # as on Debian" >> $data/postgresql.conf
     echo "include_if_exists = '$home/local/own.conf'" >> $data/postgresql.conf
-    echo "ssl_key_file = '/etc/ssl/private/ssl-cert-snakeoil.key'" >> $data/postgresql.conf`);
+    echo "ssl_key_file = '/etc/ssl/private/ssl-cert-snakeoil.key'" >> $data/postgresql.conf
+    echo "ssl = off" >> $data/postgresql.conf`);
   await expectOnlyWarnings(service, 'postgresql.conf', [
     `echo "ident_file = '$home/local/own.conf'" >> $data/postgresql.conf`,
     `echo "include '$home/local/own.conf'" >> $data/postgresql.conf`,

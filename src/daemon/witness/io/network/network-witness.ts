@@ -67,6 +67,8 @@ export class NetworkWitness implements WitnessStore {
         const code = reply.isUnknown ? 'WITNESS_NOT_ADMITTED' : 'WITNESS_REFUSED';
         throw new HoldfastError(code, { detail: reply.refused });
       }
+      if (!Array.isArray(reply.members))
+        throw refused('it runs a release before 0.1.0; upgrade holdfast-witness there');
       if (mustMatch && String(reply.members) !== String(members.keys))
         throw refused(`it lists other members for this cluster; delete ${cluster}.json there`);
       return reply;
