@@ -10,7 +10,8 @@ import { survey } from '../../src/daemon/raft/io/recovery.ts';
 import { scratch } from '../tools/scratch.ts';
 import { copyStored, factsOf, placeOf, type Release } from '../tools/stored/releases.ts';
 
-// Another test may run the daemons of these files at the moment.
+// Another test may run the daemons of these files at the moment, so the new node also needs other addresses.
+const address = ['a=127.77.199.1:17400', 'b=127.78.199.1:17400'];
 vi.mock('../../src/cli/setup/running-node.ts', () => ({ findRunning: async () => null }));
 
 it.each<[Release, string]>([
@@ -28,7 +29,7 @@ it.each<[Release, string]>([
   const { config: path, dataDirectory, socketPath: socket } = placeOf(directory, 'new');
   mkdirSync(join(directory, 'new'), { mode: 0o700 });
   const context = { ...contextOf({ socket }), print: () => undefined };
-  await restore(context, file, { config: path, dataDirectory, force: true });
+  await restore(context, file, { config: path, dataDirectory, address, force: true });
   const config = await loadConfig(path);
   const { state } = await survey({ ...config, directory: join(dataDirectory, 'log') });
   expect(config.notifications).toHaveLength(1);

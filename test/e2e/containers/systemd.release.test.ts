@@ -381,10 +381,9 @@ describe('an upgrade from the previous release', () => {
 
     test('leaves one application if it is taken back while the node serves', async () => {
       await tryUpgrade();
-      const epoch = () => leftOver().groups[0]?.epoch ?? 0;
-      const before = epoch();
+      // The old daemon adopts the application if that is in the unit's cgroup, and starts it again otherwise.
       inside(install('holdfast', '1.0.0'));
-      await waitFor('the group has started again', () => epoch() > before);
+      await waitFor('the old daemon runs', () => property('SubState') === 'running');
       await expectTakenBack();
     });
 
