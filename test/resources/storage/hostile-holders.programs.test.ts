@@ -18,7 +18,7 @@ await requireKernel('namespaces', 'FUSE');
 await provide(COMPILER);
 const directory = suiteScratch('holdfast-holders-');
 chmodSync(directory, 0o755);
-must('gcc', '-pthread', '-o', join(directory, 'holder'), beside('support/holder.c'));
+must('gcc', '-pthread', '-o', join(directory, 'holder'), beside('../support/holder.c'));
 const reports = await reportsOf(RUNNER, [directory], 300_000, OWN_PROCESSES);
 
 afterAll(() => detachLoops(directory));
