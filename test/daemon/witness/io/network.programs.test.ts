@@ -239,4 +239,20 @@ describe('a network witness', () => {
     const store = storeAt(`${host}:${(impostor.address() as AddressInfo).port}/${key}`, a);
     await expect(store.swap(FIRST, signal)).rejects.toThrow('its signature is wrong');
   });
+
+  it('of a release before 0.1.0 is refused, with the advice to upgrade it', async () => {
+    const { privateKey } = generateKeyPairSync('ed25519');
+    const key = keyText(privateKey);
+    const withoutMembers = { text: '', swapped: false };
+    const early = createServer((socket) => {
+      socket.on('error', () => undefined).write(`${PROTOCOL} ${key} x\n`);
+      socket.on('data', (asked) =>
+        socket.write(`${signedLine(withoutMembers, String(asked).trim(), privateKey)}\n`),
+      );
+    });
+    onTestFinished(() => void early.close());
+    await once(early.listen(0, host), 'listening');
+    const store = storeAt(`${host}:${(early.address() as AddressInfo).port}/${key}`, a);
+    await expect(store.read(signal)).rejects.toThrow('upgrade holdfast-witness');
+  });
 });
