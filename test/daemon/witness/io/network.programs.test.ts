@@ -26,6 +26,7 @@ import {
   keyInSecret,
   keyText,
   PROTOCOL,
+  type Reply,
   signedLine,
 } from '../../../../src/daemon/witness/io/network/wire.ts';
 import { keysOf, openWitness } from '../../../../src/daemon/witness/io/open.ts';
@@ -243,7 +244,7 @@ describe('a network witness', () => {
   it('of a release before 0.1.0 is refused, with the advice to upgrade it', async () => {
     const { privateKey } = generateKeyPairSync('ed25519');
     const key = keyText(privateKey);
-    const withoutMembers = { text: '', swapped: false };
+    const withoutMembers = { text: '', swapped: false } as Reply;
     const early = createServer((socket) => {
       socket.on('error', () => undefined).write(`${PROTOCOL} ${key} x\n`);
       socket.on('data', (asked) =>
