@@ -13,7 +13,7 @@ import { encryptsLocks } from './cluster/encryption.ts';
 import { soonMs } from './cluster/timing.ts';
 import { volumeOf } from './cluster/volume-queries.ts';
 import type { NodeConfig } from './config/types.ts';
-import { refuseEarlyLog } from './conversion/index.ts';
+import { refuseEarlyContent, refuseEarlyLog } from './conversion/index.ts';
 import { IcmpPings } from './daemon/detector/io/icmp-pings.ts';
 import { lostLargePings } from './daemon/detector/io/large-pings.ts';
 import { MtuWatch } from './daemon/detector/io/mtu-watch.ts';
@@ -133,6 +133,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
   await lifecycle.start([{ name: 'log', stop: () => watermarks.flush().then(() => log.close()) }]);
   await noteFirstStart(config.dataDirectory);
   const restored = await log.load();
+  refuseEarlyContent(config, restored);
   const machine = thisMachine({ isService: options.supervisor !== null });
   const driver = new Driver(
     {

@@ -16,7 +16,7 @@ import { unusable } from '../daemon/raft/io/open-database.ts';
 import { tryDecode } from '../lib/codec.ts';
 import { HoldfastError } from '../lib/error.ts';
 import type { Restored } from '../raft/types.ts';
-import { replayed, withPendingDefined } from './replay.ts';
+import { replayedAll } from './replay.ts';
 import { convertedState, isEarlyState } from './state.ts';
 
 export type Place = Pick<NodeConfig, 'dataDirectory' | 'clusterId' | 'node'>;
@@ -35,6 +35,8 @@ export type EarlyLog = {
  */
 const OLDEST_FORMAT = 7;
 const EARLY_FORMATS = [OLDEST_FORMAT, 1, 2];
+/** Release 0.3.0 wrote its number there after 0.2.0. Each rolling upgrade meets it, so a start makes no copy for it. */
+const PREVIOUS_FORMAT = 3;
 
 export function logPathsOf(dataDirectory: string) {
   const log = join(dataDirectory, 'log');
@@ -43,8 +45,16 @@ export function logPathsOf(dataDirectory: string) {
 
 /** Call it before the log is opened. Changes nothing. @throws HoldfastError DATA_NEEDS_CONVERSION */
 export async function refuseEarlyLog(place: Place): Promise<void> {
-  if ((await earlyContentOf(place)) === null) return;
-  throw new HoldfastError('DATA_NEEDS_CONVERSION', { directory: place.dataDirectory });
+  if ((await earlyContentOf(place, EARLY_FORMATS)) !== null) throw needsConversion(place);
+}
+
+/** Call it after the log is loaded, for a log with `PREVIOUS_FORMAT`. @throws HoldfastError DATA_NEEDS_CONVERSION */
+export function refuseEarlyContent(place: Place, content: Restored): void {
+  if (isEarly(content, PREVIOUS_FORMAT)) throw needsConversion(place);
+}
+
+function needsConversion({ dataDirectory }: Place): HoldfastError {
+  return new HoldfastError('DATA_NEEDS_CONVERSION', { directory: dataDirectory });
 }
 
 /**
@@ -52,22 +62,25 @@ export async function refuseEarlyLog(place: Place): Promise<void> {
  * @throws HoldfastError CORRUPT_ENTRY, CORRUPT_SNAPSHOT, and what `LevelLogStore.open` says
  */
 export async function readEarlyLog(place: Place): Promise<EarlyLog | null> {
-  const content = await earlyContentOf(place);
+  const content = await earlyContentOf(place, [...EARLY_FORMATS, PREVIOUS_FORMAT]);
   if (content === null) return null;
   const { hardState, snapshot, entries } = content;
   const first = snapshot === null ? emptyState : convertedState(valueIn(snapshot.state));
-  const state = withPendingDefined(envelopesIn(content).reduce(replayed, first));
+  const state = replayedAll(first, envelopesIn(content));
   const last = entries.at(-1) ?? snapshot?.meta ?? { index: 0, term: 0 };
   return { term: hardState.term, lastTerm: last.term, lastIndex: last.index, state };
 }
 
-async function earlyContentOf({ dataDirectory, ...owner }: Place): Promise<Restored | null> {
+async function earlyContentOf(
+  { dataDirectory, ...owner }: Place,
+  suspects: readonly number[],
+): Promise<Restored | null> {
   const { log, draft, kept } = logPathsOf(dataDirectory);
   const isBetweenRenames = (await exists(draft)) && !(await exists(log));
   const directory = isBetweenRenames ? kept : log;
   const formats = await readFormats(directory);
   if (formats?.store !== 1 || formats.entry !== formats.state) return null;
-  if (!EARLY_FORMATS.includes(formats.state)) return null;
+  if (!suspects.includes(formats.state)) return null;
   const content = await loadCopy(directory, owner);
   return isEarly(content, formats.state) ? content : null;
 }
@@ -93,8 +106,8 @@ async function loadCopy(source: string, owner: Omit<Place, 'dataDirectory'>): Pr
 /** The first command of a log has `timeouts` since 0.1.0. It had `times` before that, and at first neither. */
 function isEarly(content: Restored, format: number): boolean {
   if (content.snapshot !== null) return isEarlyState(valueIn(content.snapshot.state));
-  const [first] = envelopesIn(content);
-  const { command } = Object(first);
+  const first = content.entries.find((entry) => entry.kind === 'command');
+  const { command } = Object(first && valueIn(first.data));
   // A node that has only joined. Today's releases note no format before they write it.
   if (command === undefined) return format === OLDEST_FORMAT;
   return 'times' in command || (format === OLDEST_FORMAT && !('timeouts' in command));

@@ -3,5 +3,5 @@
  * No code outside this folder knows their formats.
  */
 export { convertedBackup } from './backup.ts';
-export { refuseEarlyLog } from './early-log.ts';
+export { refuseEarlyContent, refuseEarlyLog } from './early-log.ts';
 export { convertNode, type EarlyNode, keptPathsOf, readEarlyNode } from './node.ts';

@@ -1,5 +1,5 @@
 /**
- * Applies an early log entry to a converted state (`state.ts`).
+ * Applies early log entries to a converted state (`state.ts`).
  *
  * The commands about members and modes have not changed, so today's rules apply them. Today's rules might refuse a
  * definition that was accepted then, so this file takes definitions without a check: the early releases checked
@@ -47,15 +47,42 @@ const anyCommand = z.object({ command: z.looseObject({ kind: z.string() }) });
 const guarded = z.object({ group: name, expectedEpoch: epoch });
 
 /** @throws HoldfastError CORRUPT_ENTRY */
-export function replayed(state: ClusterState, envelope: unknown): ClusterState {
-  const { command } = readAs(anyCommand, envelope);
+export function replayedAll(first: ClusterState, envelopes: readonly unknown[]): ClusterState {
+  const commands = envelopes.map((envelope) => readAs(anyCommand, envelope).command);
+  const taken = commands.filter(
+    (command, at) =>
+      command.kind !== 'delete-group' || !wasRefused(command, commands.slice(at + 1)),
+  );
+  return withPendingDefined(taken.reduce(replayed, first));
+}
+
+const aboutGroup = z.union([
+  z
+    .object({ kind: z.literal('serving'), group: name })
+    .transform(({ group }) => ({ group, existed: true })),
+  z
+    .object({ definition: z.object({ group: name }), expectedRevision: counter })
+    .transform(({ definition, expectedRevision }) => ({
+      group: definition.group,
+      existed: expectedRevision > 0,
+    })),
+]);
+
+/** The cluster refused to delete a group that had just got an owner. Such a group serves later, or is edited. */
+function wasRefused(deletion: EarlyCommand, later: readonly EarlyCommand[]): boolean {
+  const { group } = readAs(z.object({ group: name }), deletion);
+  const facts = later.values().map((command) => aboutGroup.safeParse(command).data);
+  return facts.find((fact) => fact?.group === group)?.existed === true;
+}
+
+function replayed(state: ClusterState, command: EarlyCommand): ClusterState {
   if (UNCHANGED.includes(command.kind))
     return apply(state, 0, readAs(commandSchema, command)).state;
   return (STEPS.get(command.kind) ?? noteEpoch)(state, command);
 }
 
 /** No group is in use any more, so each definition that waited for a stop is due. */
-export function withPendingDefined(state: ClusterState): ClusterState {
+function withPendingDefined(state: ClusterState): ClusterState {
   const groups = mapValues(state.groups, (group) =>
     group.pending ? redefined(group, group.pending.definition, group.revision + 1) : group,
   );

@@ -1,8 +1,9 @@
 /** An operator converts the recorded clusters of the early releases, and real daemons serve their group again. */
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { EPOCH_MARGIN } from '../../src/cli/setup/epoch-jump.ts';
+import { convertedFileText } from '../../src/conversion/configuration.ts';
 import { printOf } from '../e2e/support/directory-print.ts';
 import { HOLDFAST } from '../tools/demo/embedded-cluster.ts';
 import { scratch } from '../tools/scratch.ts';
@@ -78,4 +79,22 @@ it('two nodes of 483e3789 keep their witness, and survive the loss of the source
   await cluster.served('node2', 'jobs', 'node1');
   await cluster.end('SIGKILL', ['node1']);
   expect((await cluster.served('node2', 'jobs', 'node2')).epoch).toBeGreaterThan(EPOCH_MARGIN);
+});
+
+it('a node that an operator has tried with 0.2.0 and 0.3.0 is refused with true advice, and converted', async () => {
+  const cluster = stored('483e3789');
+  const { config, dataDirectory } = placeOf(cluster.directory, 'node1');
+  // Those releases needed a corrected file, and noted their format before they failed.
+  writeFileSync(config, convertedFileText(readFileSync(config, 'utf8')));
+  writeFileSync(`${dataDirectory}/log/FORMAT`, JSON.stringify({ store: 1, entry: 3, state: 3 }));
+  expect(cluster.attempt('node1', ['run', '--config', config]).stderr).toContain(
+    'DATA_NEEDS_CONVERSION',
+  );
+  const { status, stderr } = recover(cluster, 'node1', '--from', 'node1', '--force');
+  expect(status, stderr).toBe(0);
+  cluster.startDaemon('node1');
+  const { groups } = await cluster.seen('node1', 'it has groups', (seen) => seen.groups.length > 0);
+  expect(groups.map(({ group }) => group).toSorted()).toEqual(
+    Object.keys(factsOf('483e3789').epochs).toSorted(),
+  );
 });

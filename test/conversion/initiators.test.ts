@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { clashOf } from '../../src/cluster/initiators.ts';
-import { replayed } from '../../src/conversion/replay.ts';
+import { replayedAll } from '../../src/conversion/replay.ts';
 import { convertedState } from '../../src/conversion/state.ts';
 import { folderOf } from '../tools/stored/releases.ts';
 
@@ -16,7 +16,7 @@ it('with one name in the snapshot, and its twin in a later entry', () => {
   const state = convertedState(early);
   expect(clashOf(state, 'node3')).toBeNull();
   const command = { kind: 'set-initiators', node: 'node1', initiators };
-  expect(clashOf(replayed(state, { command }), 'node1')).toMatch('node1 and node3 are both');
+  expect(clashOf(replayedAll(state, [{ command }]), 'node1')).toMatch('node1 and node3 are both');
 });
 
 it('as the twin of a removed member', () => {

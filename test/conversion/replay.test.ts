@@ -1,7 +1,7 @@
 /** The early entries and files that the recorded clusters lack. */
 import { expect, it } from 'vitest';
 import { emptyState } from '../../src/cluster/state.ts';
-import { replayed, withPendingDefined } from '../../src/conversion/replay.ts';
+import { replayedAll } from '../../src/conversion/replay.ts';
 import { timeoutsInFile } from '../../src/conversion/timeouts.ts';
 
 const TIMES = { startTimeoutMs: 1, stopTimeoutMs: 1, monitorIntervalMs: 1, monitorTimeoutMs: 1 };
@@ -15,7 +15,10 @@ const define = (expectedRevision: number, preferred: string, more = {}) => {
 
 function after(...commands: readonly object[]) {
   const all = [{ kind: 'create-cluster', clusterId: 'shop', firstEpoch: 1 }, ...commands];
-  return withPendingDefined(all.map((command) => ({ command })).reduce(replayed, emptyState));
+  return replayedAll(
+    emptyState,
+    all.map((command) => ({ command })),
+  );
 }
 
 const whenDown = { whenDown: true };
@@ -32,6 +35,20 @@ it.each([
     revision,
     pending: null,
   });
+});
+
+const deletion = { kind: 'delete-group', group: 'web', by: 'operator' };
+const serving = { kind: 'serving', group: 'web', expectedEpoch: 1, node: 'a' };
+
+it.each([
+  ['is the last word', [deletion], undefined],
+  ['was refused, since the group serves', [deletion, serving], 'a'],
+  ['was refused, since the group is edited', [deletion, define(1, 'b')], 'b'],
+  ['was refused, and then repeated', [deletion, serving, deletion], undefined],
+  ['makes way for a new group of that name', [deletion, define(0, 'c'), serving], 'c'],
+  ['precedes the start of another group', [deletion, { ...serving, group: 'db' }], undefined],
+])('a deletion that %s', (_, commands, preferred) => {
+  expect(after(define(0, 'a'), ...commands).groups['web']?.definition.preferred[0]).toBe(preferred);
 });
 
 it("a definition gets today's parameters, and lists its resources in their order", () => {
@@ -79,7 +96,7 @@ it('the last change of the times counts', () => {
 
 it('a malformed entry is refused', () => {
   expect(() => after(define(0, 'a', { definition: {} }))).toThrow('CORRUPT_ENTRY');
-  expect(() => replayed(emptyState, undefined)).toThrow('CORRUPT_ENTRY');
+  expect(() => replayedAll(emptyState, [undefined])).toThrow('CORRUPT_ENTRY');
 });
 
 it.each([
