@@ -22,7 +22,7 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
   mirror: 'what a mirrored disk costs, beside DRBD: [--only writes|failovers] [--runs N]',
   moves: 'whether the memory of a daemon levels off: [--moves N]',
   peers:
-    'Pacemaker, keepalived and Patroni in the same laboratory: [--runs N] [--peer P] [--tuning T]',
+    'Pacemaker, keepalived and Patroni in the same laboratory: [--runs N] [--peer P] [--tuning T] [--load-seconds N]',
 };
 
 /** Those that have a folder. */

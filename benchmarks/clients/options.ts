@@ -93,7 +93,8 @@ function chosen<T>(all: readonly T[], nameOf: (item: T) => string, list?: string
   return all.filter((item) => names.includes(nameOf(item)));
 }
 
-function count(option: string, text: string): number {
+/** @throws LabError USAGE */
+export function count(option: string, text: string): number {
   if (/^[1-9]\d{0,5}$/.test(text)) return Number(text);
   throw new LabError(
     'USAGE',

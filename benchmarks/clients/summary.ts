@@ -111,10 +111,10 @@ function total(runs: readonly Run[], count: Count): number | null {
   return runs.length === 0 ? null : runs.reduce((sum, run) => sum + run[count], 0);
 }
 
-function median(values: readonly number[] = []): number | null {
+export function median(values: readonly number[] = []): number | null {
   return values.length === 0 ? null : quantile(values, 0.5);
 }
 
-function ratio(ms: number | null, baseMs: number | null): number | null {
+export function ratio(ms: number | null, baseMs: number | null): number | null {
   return ms === null || baseMs === null ? null : Math.round((100 * ms) / baseMs) / 100;
 }

@@ -5,5 +5,5 @@ cd /
 echo "$PASSWORD" | setpriv --reuid=postgres --regid=postgres --init-groups bash -c \
   '"$0/initdb" --no-sync --locale=C.UTF-8 --data-checksums --auth-local=peer --auth-host=scram-sha-256 \
     --pwfile=<(cat) "$1"' "$POSTGRESQL_BIN" "$1"
-echo 'host all all samenet scram-sha-256' >> "$1/pg_hba.conf"
+printf 'host %s all samenet scram-sha-256\n' all replication >> "$1/pg_hba.conf"
 printf '%s\n' "listen_addresses = '*'" "max_wal_size = $2" 'checkpoint_warning = 0' >> "$1/postgresql.conf"

@@ -33,10 +33,21 @@ END
   keepalived --use-file=/run/keepalived.conf --pid=/run/k.pid --vrrp_pid=/run/kv.pid --dont-fork --log-console >/lab/peer.log 2>&1 &
   ;;
 pacemaker)
-  case $tuning in default | disk | postgresql) times= ;; *) times="token: 150
+  # The shortest timeouts, by corosync.conf(5):
+  # - token: the silence after which a node is lost. It is divided by 0.2 more than the number of retransmits,
+  #   and the result must be at least 30 ms. With three retransmits, that allows Holdfast's own 100 ms.
+  # - token_coefficient: by default, the third node would add 650 ms to the token.
+  # - consensus: it must be at least 1.2 times the token, which is its default.
+  # - join: the minimum.
+  # - link_mode: a passive link would take over only after the token has expired, so both links carry each packet.
+  # - knet_ping_*: derived from this token, they would be shorter than the 200 ms in which knet looks at its links.
+  shortest="token: 100
   token_retransmits_before_loss_const: 3
-  consensus: 180
-  join: 30" ;; esac
+  token_coefficient: 0
+  join: 30
+  link_mode: active
+  $(printf 'interface {\n linknumber: %s\n knet_ping_interval: 200\n knet_ping_timeout: 1000\n}\n' 0 1)"
+  case $tuning in default | disk | postgresql) times= ;; *) times=$shortest ;; esac
   mkdir -p /etc/corosync /var/log/corosync /run/corosync
   {
     printf 'totem {\n  version: 2\n  cluster_name: lab\n  transport: knet\n'
@@ -74,6 +85,8 @@ END
   mkdir -p /run/cluster
   # The agent Filesystem wants to load a module; the kernel of this machine has it.
   command -v modprobe >/dev/null || { printf '#!/bin/sh\n' > /usr/sbin/modprobe; chmod +x /usr/sbin/modprobe; }
+  # Debian 12's agents call `crm_attribute -p -v -INFINITY`, in which its Pacemaker takes the score for more options.
+  sed -i 's/crm_attribute -p \$@/crm_attribute --promotion $@/' /usr/lib/ocf/lib/heartbeat/ocf-shellfuncs
   rm -rf /var/lib/pacemaker/cib/* /var/lib/corosync/*
   corosync
   mkdir -p /var/log/pacemaker; chown hacluster:haclient /var/log/pacemaker

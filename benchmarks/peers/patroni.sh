@@ -1,9 +1,18 @@
-# patroni.sh NODE TUNING MAX_WAL_SIZE DATA STATE LOGS, in a node: starts etcd and Patroni. The last three arguments
-# are directories: for the database, for the log of etcd, and for the output of both programs.
+# patroni.sh NODE TUNING MAX_WAL_SIZE DIRECTORY, in a node: starts Patroni, which needs etcd.sh on all three nodes.
 set -e
-me=$1 tuning=$2 wal=$3 data=$4/postgresql state=$5 logs=$6 net=10.99.3
-# These are the least values that Patroni's manual allows, and that it enforces since version 3.2.
-[ "$tuning" = postgresql ] && times= || times='ttl: 20, loop_wait: 1, retry_timeout: 3'
+me=$1 tuning=$2 wal=$3 data=$4/postgresql net=10.99.3
+# Patroni's manual names these as the minimums, and since version 3.2 it raises smaller values to them.
+# - ttl: the leader's lock outlives its last renewal by this long, so it is nearly all of the outage.
+# - loop_wait: how often the leader renews the lock, and a replica looks at it.
+# - retry_timeout: how long the leader tries to reach etcd. loop_wait and twice this time must fit into ttl,
+#   so that a leader that is cut off stops before another begins. Patroni needs no other fencing.
+shortest='ttl: 20, loop_wait: 1, retry_timeout: 3'
+case $tuning in
+postgresql) settings= ;;
+postgresql-tuned) settings=$shortest ;;
+# Without synchronous_mode_strict, the primary goes on when it loses its standby, as it does under Holdfast.
+postgresql-sync) settings="$shortest, synchronous_mode: true" ;;
+esac
 ip=$net.1$me
 install -d -o postgres "$data"
 cat > "$data/patroni.yml" <<END
@@ -14,7 +23,7 @@ etcd3: {hosts: '$net.11:2379,$net.12:2379,$net.13:2379'}
 # The nodes share a kernel, which none of them may reset.
 watchdog: {mode: 'off'}
 bootstrap:
-  dcs: {$times}
+  dcs: {$settings}
   initdb: [data-checksums]
   pg_hba: [host all all samenet scram-sha-256, host replication all samenet scram-sha-256]
 postgresql:
@@ -30,11 +39,6 @@ postgresql:
 END
 chmod 644 "$data/patroni.yml"
 cd /
-env -i setsid etcd --name "node$me" --data-dir "$state/etcd" \
-  --listen-peer-urls "http://$ip:2380" --initial-advertise-peer-urls "http://$ip:2380" \
-  --listen-client-urls "http://$ip:2379" --advertise-client-urls "http://$ip:2379" \
-  --initial-cluster "node1=http://$net.11:2380,node2=http://$net.12:2380,node3=http://$net.13:2380" \
-  </dev/null >"$logs/etcd.log" 2>&1 &
 env -i PATH=/usr/bin:/bin HOME="$data" LANG=C.UTF-8 \
   setsid setpriv --reuid=postgres --regid=postgres --init-groups patroni "$data/patroni.yml" \
-  </dev/null >"$logs/peer.log" 2>&1 &
+  </dev/null >/lab/peer.log 2>&1 &

@@ -1,30 +1,32 @@
 /**
- * A power loss under pgbench, with the load and the busy client of `bench clients`. Each run has a new laboratory,
- * because Patroni's old primary would not come back without a rewind.
+ * A power loss under pgbench, with the load and the busy client of `bench clients`.
  *
- * Pacemaker has the disk, the mount and the address of Holdfast. Each node of Patroni has a LUN of the same storage,
- * and a client of its own, so that no proxy adds to its outage.
+ * On a shared disk, Pacemaker has the disk, the mount and the address of Holdfast. With replication, each copy has a
+ * LUN of the same storage. Each server of Patroni has a client of its own, so that no proxy adds to its outage.
  *
- * All sides get the same tuning. `postgresql` leaves the database and the cluster manager at their defaults.
- * `postgresql-tuned` gives each database the WAL limit of Holdfast's recipe, and each peer its shortest timeouts.
+ * All sides get the same tuning:
+ * - `postgresql` leaves the database and the cluster manager at their defaults.
+ * - `postgresql-tuned` gives each database the WAL limit of Holdfast's recipe, and each peer its shortest timeouts.
+ * - `postgresql-sync` has those timeouts, the database's defaults, and one synchronous standby. The third node only votes.
  */
 
+import { renameSync } from 'node:fs';
+import { join } from 'node:path';
 import { RECOVERY_TIME } from '../../src/cli/groups/recipes.ts';
 import { readDuration } from '../../src/lib/duration.ts';
 import { logLimitBytes, MIB } from '../../src/resources/services/recovery.ts';
 import { guestAddress, until } from '../../test/tools/lab/kernel/index.ts';
-import type { Lab } from '../../test/tools/lab/lab.ts';
+import type { Lab, Machine } from '../../test/tools/lab/lab.ts';
 import { FLOATING_IP } from '../../test/tools/lab/lab-config.ts';
-import { formatCommand, openServiceLab, runFault, startCluster } from '../clients/cluster.ts';
+import { formatCommand, runFault, startCluster } from '../clients/cluster.ts';
 import { type Login, PASSWORD, postgresql, psql } from '../clients/services.ts';
 import type { Run } from '../clients/summary.ts';
 import { buildClients, LONG_COMMAND_MS, type Load, runTrial } from '../clients/trial.ts';
 import { runScript } from './scripts.ts';
 
-export const TUNINGS = ['postgresql', 'postgresql-tuned'] as const;
-export type Tuning = (typeof TUNINGS)[number];
+export const DISK_TUNINGS = ['postgresql', 'postgresql-tuned'] as const;
+export type Tuning = (typeof DISK_TUNINGS)[number] | 'postgresql-sync';
 
-type Say = (line: string) => void;
 type Peer = { readonly login: Login; readonly addresses: readonly string[] };
 
 /** Neither peer resets the connections of a dead node. So in this comparison, every client notices that by itself. */
@@ -35,26 +37,16 @@ const WITHOUT_TLS = 'sslmode=disable';
 const DATA = '/srv/data';
 const FORM_LIMIT_MS = 180_000;
 const CLIENTS_NETWORK = 3;
+const AT_FLOATING_IP: Peer = {
+  login: { address: FLOATING_IP, secret: PASSWORD },
+  addresses: [FLOATING_IP],
+};
+const HAS_SYNCHRONOUS_STANDBY = `select count(*) = 1 from pg_stat_replication
+  where state = 'streaming' and sync_state = 'sync'`;
+const HAS_TWO_REPLICAS = `select count(*) = 2 from pg_stat_replication
+  where state = 'streaming' and application_name like 'node%'`;
 
-export async function loadedPowerLoss(
-  peer: string,
-  tuning: Tuning,
-  load: Load,
-  say: Say,
-): Promise<Run> {
-  const lab = await openServiceLab(postgresql, peer === 'patroni' ? 3 : 1, say);
-  try {
-    if (peer === 'holdfast') return await underHoldfast(lab, tuning, load);
-    const started = await (peer === 'patroni'
-      ? startPatroni(lab, tuning)
-      : startPacemaker(lab, tuning));
-    return await underPeer(lab, started, load);
-  } finally {
-    await lab.down();
-  }
-}
-
-async function underHoldfast(lab: Lab, tuning: Tuning, load: Load): Promise<Run> {
+export async function underHoldfast(lab: Lab, tuning: Tuning, load: Load): Promise<Run> {
   const setUp = tuning === 'postgresql' ? 'untuned' : 'recipe';
   const started = await startCluster(lab, postgresql, { setUp });
   const cluster = { ...started, login: { ...started.login, options: WITHOUT_TLS } };
@@ -82,47 +74,70 @@ async function underPeer(lab: Lab, { login, addresses }: Peer, load: Load): Prom
   });
 }
 
-async function startPacemaker(lab: Lab, tuning: Tuning): Promise<Peer> {
+/** Pacemaker moves a shared disk. */
+export async function underPacemaker(lab: Lab, tuning: Tuning, load: Load): Promise<Run> {
   const first = lab.guest(1);
-  await first.ok(`${formatCommand(0)} && ${mountCommand(0)}`, LONG_COMMAND_MS);
+  await mountOwnLuns([first], DATA);
   await runScript(first, 'initdb.sh', `${DATA}/postgresql ${maxWalSizeOf(tuning)}`);
   await first.ok(`umount ${DATA} && blockdev --flushbufs /dev/lab/lun0`, LONG_COMMAND_MS);
+  await startPacemaker(lab, tuning);
+  await untilTrue(lab, AT_FLOATING_IP.login, 'select true', 'Pacemaker runs PostgreSQL');
+  return await underPeer(lab, AT_FLOATING_IP, load);
+}
+
+/** Pacemaker promotes a synchronous standby. */
+export async function underPromotable(lab: Lab, tuning: Tuning, load: Load): Promise<Run> {
+  const [first, second] = [lab.guest(1), lab.guest(2)];
+  const directory = `${DATA}/postgresql`;
+  await mountOwnLuns([first, second], DATA);
+  await runScript(first, 'initdb.sh', `${directory} ${maxWalSizeOf(tuning)}`);
+  // Both copies begin as the same stopped database, so the standby needs no base backup.
+  await first.ok(`tar -cf /lab/copy.tar -C ${DATA} postgresql`, LONG_COMMAND_MS);
+  renameSync(join(first.share, 'copy.tar'), join(second.share, 'copy.tar'));
+  await second.ok(`tar -xf /lab/copy.tar -C ${DATA}`, LONG_COMMAND_MS);
+  await startPacemaker(lab, tuning);
+  await untilTrue(lab, AT_FLOATING_IP.login, HAS_SYNCHRONOUS_STANDBY, 'Pacemaker has a standby');
+  await runScript(first, 'monitors.sh', '');
+  return await underPeer(lab, AT_FLOATING_IP, load);
+}
+
+async function startPacemaker(lab: Lab, tuning: Tuning): Promise<void> {
   await Promise.all(
     lab.nodes.map((node) => runScript(node, 'node.sh', `pacemaker ${tuning} ${node.id}`)),
   );
-  await runScript(first, 'resources.sh', 'postgresql');
-  const login = { address: FLOATING_IP, secret: PASSWORD };
-  await untilTrue(lab, login, 'select true', 'Pacemaker runs PostgreSQL');
-  return { login, addresses: [FLOATING_IP] };
+  await runScript(lab.guest(1), 'resources.sh', tuning);
 }
 
-async function startPatroni(lab: Lab, tuning: Tuning): Promise<Peer> {
-  for (const node of lab.nodes)
-    await node.ok(`${formatCommand(node.id - 1)} && ${mountCommand(node.id - 1)}`, LONG_COMMAND_MS);
-  for (const node of lab.nodes)
-    await runScript(
-      node,
-      'patroni.sh',
-      `${node.id} ${tuning} ${maxWalSizeOf(tuning)} ${DATA} /var/lib/holdfast /lab`,
-    );
-  const addresses = lab.nodes.map(({ id }) => guestAddress(id, CLIENTS_NETWORK));
+export async function underPatroni(lab: Lab, tuning: Tuning, load: Load): Promise<Run> {
+  const isSynchronous = tuning === 'postgresql-sync';
+  const servers = isSynchronous ? lab.nodes.slice(0, 2) : lab.nodes;
+  await mountOwnLuns(servers, DATA);
+  for (const node of lab.nodes) await runScript(node, 'etcd.sh', `${node.id} ${tuning}`);
+  for (const node of servers)
+    await runScript(node, 'patroni.sh', `${node.id} ${tuning} ${maxWalSizeOf(tuning)} ${DATA}`);
+  const addresses = servers.map(({ id }) => guestAddress(id, CLIENTS_NETWORK));
   const options = 'connect_timeout=10 target_session_attrs=read-write';
   const login = { address: addresses.join(), secret: PASSWORD, options };
-  const areStreaming = `select count(*) = 2 from pg_stat_replication where state = 'streaming'
-    and application_name like 'node%'`;
-  await untilTrue(lab, login, areStreaming, 'Patroni has two replicas');
-  return { login, addresses };
+  const isWhole = isSynchronous ? HAS_SYNCHRONOUS_STANDBY : HAS_TWO_REPLICAS;
+  await untilTrue(lab, login, isWhole, 'Patroni has its replicas');
+  return await underPeer(lab, { login, addresses }, load);
 }
 
 /** As Holdfast sets it for its recipe, or PostgreSQL's default. */
 export function maxWalSizeOf(tuning: Tuning): string {
-  if (tuning === 'postgresql') return '1024MB';
+  if (tuning !== 'postgresql-tuned') return '1024MB';
   const parameters = { 'recovery-time': readDuration(RECOVERY_TIME) ?? 0 };
   return `${Math.floor(logLimitBytes({ type: 'postgresql', parameters }) / MIB)}MB`;
 }
 
-const mountCommand = (lun: number): string =>
-  `mkdir -p ${DATA} && mount /dev/lab/lun${lun} ${DATA}`;
+/** A node's other directories are in memory, where a sync costs nothing. So each copy of a database must be on a LUN. */
+async function mountOwnLuns(nodes: readonly Machine[], directory: string): Promise<void> {
+  for (const node of nodes) {
+    const lun = node.id - 1;
+    const mount = `mkdir -p ${directory} && mount /dev/lab/lun${lun} ${directory}`;
+    await node.ok(`${formatCommand(lun)} && ${mount}`, LONG_COMMAND_MS);
+  }
+}
 
 async function untilTrue(lab: Lab, login: Login, sql: string, what: string): Promise<void> {
   let answer = '';
