@@ -45,6 +45,7 @@ export const EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>
     'linux/disk/write-cache.ts': 4,
     'linux/kernel-files.ts': 3,
     'linux/mapped-file.ts': 4,
+    'linux/host/memory.ts': 1,
     'linux/network/nonlocal-bind.ts': 2,
     'linux/process/cgroup.ts': 11,
     'linux/process/process.ts': 1,

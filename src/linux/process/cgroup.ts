@@ -26,9 +26,13 @@ const MOUNT_TIMEOUT_MS: Millis = 5_000;
 export async function cgroupBase(): Promise<string | null> {
   const mountPoint = mountedHierarchy() ?? (await mountHierarchy());
   if (mountPoint === null) return null;
-  const own = /^0::(.*)$/m.exec(readFileSync('/proc/self/cgroup', 'utf8'))?.[1] ?? '/';
-  const base = join(mountPoint, own);
+  const base = join(mountPoint, ownCgroup());
   return isWritableCgroup(base) ? base : null;
+}
+
+/** The group of this process, as an absolute path within the hierarchy. */
+export function ownCgroup(): string {
+  return /^0::(.*)$/m.exec(readFileSync('/proc/self/cgroup', 'utf8'))?.[1] ?? '/';
 }
 
 /**
