@@ -122,6 +122,8 @@ export class HoldFilter {
 }
 
 /**
+ * Each packet of the machine meets these chains, so a packet of an open connection leaves each at its first rule.
+ *
  * - `holding` comes after the filter chains of the usual firewalls. A program on this machine is never held.
  * - `marking` and `diverted` stand before and after address translation. They drop a SYN that would go to a container.
  *   No firewall has seen it, so it is not kept. A match on its original address would switch connection tracking on.
@@ -144,6 +146,8 @@ function installation({ table, logGroup }: HoldFilterOptions): string {
   const classOf = (priority: number) =>
     `${(priority >>> 16).toString(16)}:${(priority & 0xffff).toString(16)}`;
   const has = (priority: number) => `meta priority ${classOf(priority)}`;
+  const passUnless = (priority: number) => `meta priority != ${classOf(priority)} accept`;
+  const passEstablished = 'tcp flags & syn == 0 accept';
   const isSyn = 'tcp flags & (fin | syn | rst | ack) == syn iiftype != loopback';
   const forSyns = (name: string, rest: string) => [
     `${isSyn} iifname . ip daddr @${name}4 ${rest}`,
@@ -156,24 +160,26 @@ function installation({ table, logGroup }: HoldFilterOptions): string {
       ...set(`whole${family}`, `ifname . ipv${family}_addr`),
       ...set(`spared${family}`, `ipv${family}_addr . inet_service`),
     ]),
-    ...chain(
-      'marking',
-      'prerouting priority -150',
-      forSyns('whole', `meta priority set ${classOf(PRIORITIES.held)}`),
-    ),
+    ...chain('marking', 'prerouting priority -150', [
+      passEstablished,
+      ...forSyns('whole', `meta priority set ${classOf(PRIORITIES.held)}`),
+    ]),
     ...chain('diverted', 'prerouting priority 200', [
-      `${has(PRIORITIES.held)} iifname . ip daddr != @held4 drop`,
-      `${has(PRIORITIES.held)} iifname . ip6 daddr != @held6 drop`,
+      passUnless(PRIORITIES.held),
+      'iifname . ip daddr != @held4 drop',
+      'iifname . ip6 daddr != @held6 drop',
     ]),
     ...chain('holding', 'input priority 200', [
+      passEstablished,
       `${isSyn} ip daddr . tcp dport @spared4 accept`,
       `${isSyn} ip6 daddr . tcp dport @spared6 accept`,
       ...forSyns('held', `log group ${logGroup} drop`),
     ]),
     ...chain('tickling', 'output priority -300', [`${has(PRIORITIES.tickle)} notrack`]),
     ...chain('replaying', 'postrouting priority 300', [
-      `${has(PRIORITIES.replay)} oiftype != loopback drop`,
-      `${has(PRIORITIES.replay)} fib saddr type local drop`,
+      passUnless(PRIORITIES.replay),
+      'oiftype != loopback drop',
+      'fib saddr type local drop',
     ]),
   ].join('\n');
 }

@@ -405,11 +405,9 @@ function installation(place: Place): string {
   const frame = `
 ${sets(ip, table)}
 ${chains(ip, table, 'prerouting', 'postrouting')}
+${passes(`${ip} ${table} arriving`, 'daddr')}
+${passes(`${ip} ${table} leaving`, 'saddr')}
 ${refusals(place)}
-add rule ${ip} ${table} arriving ip daddr @open4 meta protocol @gate accept
-add rule ${ip} ${table} arriving ip6 daddr @open6 meta protocol @gate accept
-add rule ${ip} ${table} leaving ip saddr @open4 meta protocol @gate accept
-add rule ${ip} ${table} leaving ip6 saddr @open6 meta protocol @gate accept
 add rule ${ip} ${table} arriving ip daddr @guarded4 drop
 add rule ${ip} ${table} arriving ip6 daddr @guarded6 drop
 add rule ${ip} ${table} leaving ip saddr @guarded4 drop
@@ -421,6 +419,18 @@ add rule ${arp} ${table} arriving arp daddr ip @open4 meta protocol @gate accept
 add rule ${arp} ${table} leaving arp saddr ip @open4 meta protocol @gate accept
 add rule ${arp} ${table} arriving arp daddr ip @guarded4 arp saddr ip != @guarded4 drop
 add rule ${arp} ${table} leaving arp saddr ip @guarded4 drop`.trim();
+}
+
+/** Each packet of the machine meets these rules, so they come first, and end the chain for all but the silenced ones. */
+function passes(chain: string, field: 'daddr' | 'saddr'): string {
+  return [
+    `ip ${field} @open4 meta protocol @gate accept`,
+    `ip ${field} != @guarded4 accept`,
+    `ip6 ${field} @open6 meta protocol @gate accept`,
+    `ip6 ${field} != @guarded6 accept`,
+  ]
+    .map((rule) => `add rule ${chain} ${rule}`)
+    .join('\n');
 }
 
 /**
@@ -450,6 +460,7 @@ function refusals({ table, layout, canReject }: Place): string {
   return [
     `add chain ${where} sending { type filter hook output priority -300; policy accept; }`,
     `flush chain ${where} sending`,
+    `add rule ${where} sending tcp flags & (syn | ack) != syn accept`,
     ...rules.map((rule) => `add rule ${where} ${rule}`),
   ].join('\n');
 }

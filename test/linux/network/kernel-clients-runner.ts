@@ -493,6 +493,24 @@ const TABLE: Scenarios = {
     nft(`flush ruleset\n${nft('list ruleset')}`);
   },
 
+  async 'the packets of an open connection skip the rules for new connections'(it) {
+    const filter = new PacketFilter({ clusterId, clock });
+    await filter.guard([it.address]);
+    await filter.open([it.address], clock.now() + LONG_MS);
+    await tcp.prepare();
+    await it.serve();
+    const countSecondRule = (table: string, name: string) =>
+      nft(`add rule inet ${table} ${name} index 0 meta l4proto tcp counter`);
+    for (const name of ['marking', 'diverted', 'holding', 'replaying'])
+      countSecondRule(`${filter.table}_clients`, name);
+    countSecondRule(filter.table, 'sending');
+    nft(`table inet traffic { ${chain('input', 'meta l4proto tcp counter')} }`);
+    it.accepted[0]?.end('an answer');
+    await until(() => /packets [1-9]/.test(nft('list table inet traffic')));
+    nft('delete table inet traffic');
+    deepEqual(nft('list ruleset').match(/packets \d+/g), Array(5).fill('packets 0'));
+  },
+
   async 'a new daemon ends the holds of the old one, and no other can read its log'(it) {
     await it.hold();
     await rejects(new KernelClients({ clusterId, clock }).prepare(), {
