@@ -1,10 +1,15 @@
 /**
- * Runs a command that gets a CPU and a disk only while no other program wants them.
+ * Runs a command that leaves the CPUs and the disks to other programs.
+ *
+ * Its I/O has the lowest ordinary priority, and not the class `idle`. mq-deadline, the usual scheduler of SCSI disks,
+ * holds a read of that class back for up to 10 s while any other request is pending. Each process that needs the same
+ * page waits as well.
  *
  * The command may hold a mount, so it must never stay behind. An abort kills it, and so does the end of this process.
  * A killed process needs a CPU to exit, so an abort first gives it the ordinary priority back.
  *
- * Reference: sched(7), SCHED_IDLE and "The autogroup feature"; ioprio_set(2); PR_SET_PDEATHSIG(2const).
+ * Reference: sched(7), SCHED_IDLE and "The autogroup feature"; ioprio_set(2); PR_SET_PDEATHSIG(2const);
+ * Linux block/mq-deadline.c, `prio_aging_expire`.
  */
 
 import type { Millis } from '../../lib/ids.ts';
@@ -19,7 +24,7 @@ import { commandEnvironment } from './run.ts';
 const SUPERVISOR = `exec >/dev/null 2>&1
 trap 'kill -KILL 0' TERM
 echo 19 > /proc/self/autogroup
-chrt --idle 0 ionice --class idle -- "$@" &
+chrt --idle 0 ionice --class best-effort --classdata 7 -- "$@" &
 wait $!`;
 const ORDINARY_NICE = 0;
 

@@ -20,7 +20,7 @@ it('returns the exit status', async () => {
   expect(await runWhenIdle(['sh', '-c', 'exit 7'], { signal, timeoutMs })).toBe(7);
 });
 
-it('gives the children of a command idle priorities, and kills them at an abort', async () => {
+it('gives the children of a command the lowest priorities, and kills them at an abort', async () => {
   const { argv, childPid } = sleeper();
   const stop = new AbortController();
   const running = runWhenIdle(argv, { signal: stop.signal, timeoutMs });
@@ -29,7 +29,7 @@ it('gives the children of a command idle priorities, and kills them at an abort'
   const autogroup = textOf(`/proc/${pid}/autogroup`);
   stop.abort('stopping');
   await expect(running).rejects.toBe('stopping');
-  expect(priorities).toEqual([expect.stringContaining('SCHED_IDLE'), 'idle\n']);
+  expect(priorities).toEqual([expect.stringContaining('SCHED_IDLE'), 'best-effort: prio 7\n']);
   expect(autogroup).toMatch(/^$|nice 19$/);
   await until(() => !isAlive(pid));
 });
