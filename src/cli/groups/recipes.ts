@@ -66,7 +66,6 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
         notes: [
           `The first start creates the database. Its settings are in ${data}. Set a password on the owner:`,
           `  su - postgres -c "psql -h ${run} -c '\\password'"`,
-          'A new database refills its cache with pg_prewarm after a failover. For one that you bring, see the manual.',
           ...(network.kind === 'routed'
             ? [
                 `It admits only the owner's own subnets. Add those of the clients to ${data}/pg_hba.conf.`,

@@ -18,6 +18,7 @@ import type { StoppingServer } from '../programs/outside-waits.ts';
 import type { ProbeOptions } from '../programs/readiness.ts';
 import type { RestartVerdict } from './restart-finding.ts';
 import type { Setup } from './setup.ts';
+import type { WarmCacheOptions, Warming } from './warm-cache.ts';
 
 /** `program` tells forks apart, such as Redis and Valkey. `version` is empty if every version reads the same data. */
 export type Release = { readonly program?: string; readonly version: string };
@@ -293,6 +294,8 @@ export type Service = {
   pendingLogQuery?(site: Site): Promise<readonly string[]>;
   /** The signal or the command that makes the running server read its settings again. Missing: it has neither. */
   reload?(site: Site, setup: Setup): Promise<string | readonly string[]>;
+  /** After each start: reads the data in `Site.directory` into the page cache, while the server already serves. */
+  warmCache?(directory: string, options: WarmCacheOptions): Promise<Warming>;
   /** Before a planned stop: makes the running server write what its shutdown would have to write. */
   flush?(site: Site, setup: Setup): Promise<void>;
   /** As `EndWaits` of `programs/outside-waits.ts`. Missing: the server's stop waits for nobody outside. */

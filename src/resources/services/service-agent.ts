@@ -6,6 +6,7 @@ import { failed, outcomeOf } from '../outcome.ts';
 import { ApplicationAgent } from '../programs/application/agent.ts';
 import type { ProcessHomeOptions } from '../programs/process-home.ts';
 import { candidateOf, type Resource, recordOf, type ServiceAction } from './action.ts';
+import { CacheWarmer } from './cache-warmer.ts';
 import { findingOfNextStart } from './data-directory.ts';
 import { Installations } from './installations.ts';
 import { serviceSchema } from './manifest.ts';
@@ -42,7 +43,8 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     const outside = new OutsideServers(applications, service, clock);
     const sites = new Sites({ service, installations });
     const fitness = new NodeFitness({ service, clock, installations, sites });
-    const parts = { service, clock, applications, installations, outside, sites, fitness };
+    const warmer = new CacheWarmer(service);
+    const parts = { service, clock, applications, installations, outside, sites, fitness, warmer };
     this.#service = service;
     this.#applications = applications;
     this.#installations = installations;

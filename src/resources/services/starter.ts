@@ -10,6 +10,7 @@ import type { ApplicationAgent, OwnLogic } from '../programs/application/agent.t
 import { untilReleased } from '../programs/readiness.ts';
 import { DEGRADED } from '../verdict.ts';
 import { isAdded, type ServiceAction } from './action.ts';
+import type { CacheWarmer } from './cache-warmer.ts';
 import { noteStartedServer } from './data-directory.ts';
 import { Launcher } from './launcher.ts';
 import type { NodeFitness } from './node-fitness.ts';
@@ -25,6 +26,7 @@ type Parts = {
   readonly applications: ApplicationAgent;
   readonly outside: OutsideServers;
   readonly sites: Sites;
+  readonly warmer: CacheWarmer;
   readonly fitness: NodeFitness;
   readonly monitor: ServiceMonitor;
   readonly stopper: Stopper;
@@ -35,6 +37,7 @@ export class Starter {
   readonly #applications: ApplicationAgent;
   readonly #outside: OutsideServers;
   readonly #sites: Sites;
+  readonly #warmer: CacheWarmer;
   readonly #fitness: NodeFitness;
   readonly #monitor: ServiceMonitor;
   readonly #stopper: Stopper;
@@ -46,6 +49,7 @@ export class Starter {
     this.#applications = parts.applications;
     this.#outside = parts.outside;
     this.#sites = parts.sites;
+    this.#warmer = parts.warmer;
     this.#fitness = parts.fitness;
     this.#monitor = parts.monitor;
     this.#stopper = parts.stopper;
@@ -82,6 +86,7 @@ export class Starter {
     this.#servedIps.set(keyOf(action), site.ips);
     await noteStartedServer(optionsOf(new Setup(null, action.signal, prefix), action.signal));
     if (outcome.status === 0) this.#outside.beginSearch(subject);
+    this.#warmer.begin(action, prefix);
     return outcome;
   }
 

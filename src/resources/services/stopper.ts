@@ -10,6 +10,7 @@ import type { ApplicationAgent } from '../programs/application/agent.ts';
 import { untilReleased } from '../programs/readiness.ts';
 import { WIND_UP_MS } from '../programs/start-progress.ts';
 import type { ServiceAction } from './action.ts';
+import type { CacheWarmer } from './cache-warmer.ts';
 import { recordLoss } from './loss.ts';
 import { detachedPathOf, type OutsideServers, TOOL_WAIT_MS } from './outside-servers.ts';
 import type { Service } from './port.ts';
@@ -30,6 +31,7 @@ type Parts = {
   readonly applications: ApplicationAgent;
   readonly outside: OutsideServers;
   readonly sites: Sites;
+  readonly warmer: CacheWarmer;
   readonly monitor: ServiceMonitor;
 };
 
@@ -39,6 +41,7 @@ export class Stopper {
   readonly #applications: ApplicationAgent;
   readonly #outside: OutsideServers;
   readonly #sites: Sites;
+  readonly #warmer: CacheWarmer;
   readonly #monitor: ServiceMonitor;
   /** The resources whose last start has not succeeded. Such a server may not have opened its files yet. */
   readonly #unready = new Set<string>();
@@ -49,11 +52,13 @@ export class Stopper {
     this.#applications = parts.applications;
     this.#outside = parts.outside;
     this.#sites = parts.sites;
+    this.#warmer = parts.warmer;
     this.#monitor = parts.monitor;
   }
 
   async stop(action: ServiceAction): Promise<Outcome> {
     this.#monitor.end(action);
+    this.#warmer.end(action);
     this.#outside.endSearch(this.#sites.subjectOf(action));
     const stop = () => this.#applications.stop(...this.#sites.asApplication(action));
     const isOwnRunning = this.#applications.runs(action) && !this.#applications.runsForeign(action);
@@ -84,6 +89,7 @@ export class Stopper {
 
   async kill(action: ServiceAction): Promise<Outcome> {
     this.#monitor.end(action);
+    this.#warmer.end(action);
     const subject = this.#sites.subjectOf(action);
     this.#outside.endSearch(subject);
     const kill = () => this.#applications.kill(...this.#sites.asApplication(action));

@@ -3,11 +3,15 @@ import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { as, UNPRIVILEGED } from '../../../src/resources/services/port.ts';
+import { service as postgresql } from '../../../src/resources/services/postgresql/program.ts';
 import { warmCache } from '../../../src/resources/services/warm-cache.ts';
 import { scratch } from '../../tools/scratch.ts';
+import { until } from '../../tools/until.ts';
 import { LoopDisk } from '../support/loop-disk.ts';
+import { prepareService, stoppedService } from '../support/service-run.ts';
 
 const MIB = 1_024 * 1_024;
+const LIMIT = { timeout: 120_000 };
 const RELATIONS = ['data/base/5/16384', 'data/base/5/16384.1', 'data/global/1260', 'space/5/16390'];
 const OTHERS = ['data/pg_wal/000000010000000000000001', 'data/base/pgsql_tmp/pgsql_tmp7.0'];
 
@@ -62,4 +66,33 @@ it('reads nothing once a stop has begun', async () => {
   const signal = AbortSignal.abort();
   expect(await warmCache(directory, { ...options, signal })).toBe('incomplete');
   expect(cached()).toEqual([]);
+});
+
+it('reads a table after a start on a disk that was just mounted', LIMIT, async () => {
+  const { act, disk, shell, data } = await stoppedService('postgresql');
+  // The database template0 admits no client, so its server reads none of these tables.
+  const cachedPages = async () => Number(await shell(`fincore -no PAGES ${data}/base/4/1255`));
+  disk.remount();
+  expect(await cachedPages()).toBe(0);
+  expect(await act('start')).toMatchObject({ status: 0 });
+  await until(async () => (await cachedPages()) > 0);
+});
+
+it('lets neither a start, a stop nor a kill wait for the reader', LIMIT, async () => {
+  const signals: AbortSignal[] = [];
+  const { act } = await prepareService('postgresql', {
+    service: {
+      ...postgresql,
+      warmCache(_, { signal }) {
+        signals.push(signal);
+        return new Promise(() => {});
+      },
+    },
+  });
+  for (const verb of ['stop', 'kill'] as const) {
+    expect(await act('start')).toMatchObject({ status: 0 });
+    expect(signals.at(-1)?.aborted).toBe(false);
+    expect(await act(verb)).toMatchObject({ status: 0 });
+    expect(signals.at(-1)?.aborted).toBe(true);
+  }
 });

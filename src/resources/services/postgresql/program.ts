@@ -3,9 +3,10 @@ import { dirname } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
 import { linesOfPidFile } from '../../programs/application/pid-file.ts';
 import { compareVersions } from '../installation.ts';
-import type { Server, Service, Site } from '../port.ts';
+import type { Service, Site } from '../port.ts';
 import type { RestartVerdict } from '../restart-finding.ts';
 import { type Setup, setupFailure, unsuitable } from '../setup.ts';
+import { warmCache } from '../warm-cache.ts';
 import { forbidOwnRestart, launchOptions } from './launch-options.ts';
 import { localAccess } from './local-access.ts';
 import { removeStaleLocks, socketLockOf } from './locks.ts';
@@ -36,10 +37,6 @@ const MISSING_PRELOAD = `select format('shared_preload_libraries names %s, which
     and not exists (select from pg_file_settings where lower(name) = 'dynamic_library_path')
     and (pg_stat_file(pg_config.setting || '/' || library || '.so', true)).size is null`;
 const NEW_DATABASE = ['--no-sync', '--locale=C.UTF-8', '--data-checksums'];
-const LIBRARY_PLACES = ['../lib', '../lib64', '../lib/postgresql', '../lib64/pgsql'];
-/** It changes the line that an operator would edit, because a line at the end would override that edit. */
-const PREWARM = `s/^#shared_preload_libraries = ''/shared_preload_libraries = 'pg_prewarm'/
-$a pg_prewarm.autoprewarm_interval = 1min`;
 const LOGINS = ['--auth-local=peer', '--auth-host=scram-sha-256'];
 
 export const service: Service = {
@@ -50,7 +47,7 @@ export const service: Service = {
   identify,
   preferred: (found) => found.toSorted((a, b) => compareVersions(b.version, a.version)),
   dataVersion,
-  libraryPlaces: LIBRARY_PLACES,
+  libraryPlaces: ['../lib', '../lib64', '../lib/postgresql', '../lib64/pgsql'],
   anchor: 'global',
   controlFiles: async ({ directory }) => [`${directory}/global/pg_control`],
 
@@ -90,7 +87,6 @@ export const service: Service = {
     const { server } = site;
     await setup.run(`${dirname(server.path)}/initdb`, ...NEW_DATABASE, ...LOGINS, draft);
     await setup.run('sed', '-i', '$a host all all samenet scram-sha-256', `${draft}/pg_hba.conf`);
-    await addPrewarm(draft, server, setup);
     await offerTls(draft, site, setup);
     await noteNewData(draft, site, setup);
   },
@@ -147,6 +143,7 @@ export const service: Service = {
   localAccess,
   sortGuard,
   endWaits,
+  warmCache,
   reload: async () => 'SIGHUP',
   pendingLogQuery: async (site) => psql(site, PENDING_LOG),
   flush: (site, setup) => setup.run(...psql(site, 'checkpoint')),
@@ -154,13 +151,6 @@ export const service: Service = {
   readiness,
   probe,
 };
-
-/** After each start, this library reads the pages again that were in the cache. Red Hat packages it separately. */
-async function addPrewarm(draft: string, { path }: Server, setup: Setup): Promise<void> {
-  const places = LIBRARY_PLACES.map((place) => `${dirname(path)}/${place}/pg_prewarm.so`);
-  const found = await Promise.all(places.map((place) => setup.exists(place)));
-  if (found.includes(true)) await setup.run('sed', '-i', PREWARM, `${draft}/postgresql.conf`);
-}
 
 /**
  * The files of such a copy are from different moments, and PostgreSQL may serve them without a complaint. The second
