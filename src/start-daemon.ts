@@ -62,6 +62,7 @@ import { loadIdentity } from './mesh/identity.ts';
 import { Libp2pMesh } from './mesh/libp2p/libp2p-mesh.ts';
 import { signerOf } from './mesh/signer.ts';
 import { encodeToken, type JoinToken } from './mesh/wire/join-token.ts';
+import { runBeforeCopy } from './mirror/kernel/before-copy.ts';
 import { KERNEL_MIRRORS } from './mirror/kernel/kernel-mirror.ts';
 import { createMetrics } from './operator/metrics/metrics.ts';
 import { createOperatorView, type OperatorView } from './operator/operator-view.ts';
@@ -227,6 +228,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     openVolumes: (notify) => openVolumes(runtime, guardian, { logger, notify }),
     openLocks: async () => (await import('./volume/gfs2/plock-device.ts')).openPlockDevice(),
     mirrors: KERNEL_MIRRORS,
+    beforeCopy: { runBeforeCopy },
     encryption: { prepareTrial, acceptLockKey },
     hasThreadInStorage: () => !isIdle('storage'),
     ...(await productionAgents(config, logger)),

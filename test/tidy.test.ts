@@ -23,6 +23,7 @@ const LAYERS: readonly string[] = [
   'lease',
   'planner',
   'fencing',
+  'replica',
   'resources',
   'owner',
   'volume',
@@ -56,6 +57,7 @@ const PORTS: ReadonlySet<string> = new Set([
   'src/lib/clock.ts',
   'src/mirror/port.ts',
   'src/raft/log-store.ts',
+  'src/replica/port.ts',
   'src/volume/lock-port.ts',
   'src/volume/port.ts',
 ]);

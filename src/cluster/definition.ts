@@ -30,7 +30,7 @@ export type ResourceDefinition = z.infer<typeof resourceDefinitionSchema>;
 export type ResourceClass = 'disk' | 'mount' | 'address' | 'application';
 
 /** The types of the class `disk`. A test compares them with the manifests, which this layer cannot import. */
-export const DISK_TYPES: readonly string[] = ['disk', 'mirror'];
+export const DISK_TYPES: readonly string[] = ['disk', 'mirror', 'replicated'];
 
 /** The types of the classes `disk` and `mount`. An epoch fences and mounts them once, at its beginning. */
 export const STORAGE_TYPES: readonly string[] = [
@@ -41,6 +41,7 @@ export const STORAGE_TYPES: readonly string[] = [
   'mirror',
   'partition',
   'power-fence',
+  'replicated',
   'volume',
   'volume-group',
 ];

@@ -7,7 +7,7 @@
  * needs a case in `levelNeeded`, because an older release refuses it.
  */
 import type { Command } from './command.ts';
-import { isMirror } from './mirror.ts';
+import { isMirror, isReplicated } from './mirror.ts';
 import type { ClusterState } from './state.ts';
 import { FIRST_LEVEL, olderLevelNeeded } from './upgrade/levels.ts';
 
@@ -46,6 +46,9 @@ export const WWID_LEVEL = 4;
 /** From this level on, the data of mirrors and the locks of volumes are encrypted (`encryption.ts`). */
 export const ENCRYPTION_LEVEL = 4;
 
+/** From this level on, a group may have a `replicated` database, and a mirror's record may describe one. */
+export const REPLICATED_LEVEL = 4;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'pin-image': CONTAINER_LEVEL,
 };
@@ -55,9 +58,15 @@ export function levelNeeded(command: Command): number {
   if (usesNewerRecord(command)) return COLLATION_LEVEL;
   if (hasKeyDisposable(command) || 'renewsImages' in command) return CONTAINER_LEVEL;
   if (command.kind === 'set-witness' && command.address?.startsWith('disk:iqn.')) return WWID_LEVEL;
+  if (namesReplicated(command)) return REPLICATED_LEVEL;
   if (namesEncryption(command)) return ENCRYPTION_LEVEL;
   if (command.kind !== 'set-level') return SINCE_LEVEL[command.kind] ?? olderLevelNeeded(command);
   return Math.max(FIRST_LEVEL, Math.min(command.level, FEATURE_LEVEL));
+}
+
+function namesReplicated(command: Command): boolean {
+  if (command.kind !== 'define-group') return 'isReplicated' in command;
+  return command.definition.resources.some(isReplicated);
 }
 
 function namesEncryption(command: Command): boolean {

@@ -14,6 +14,8 @@ export const mirrorFields = {
   id: name,
   /** Of the label, and so of the geometry. Missing: the first one, which release 0.2.0 wrote. */
   version: z.literal(2).optional(),
+  /** The legs are the data directories of a database (src/replica/README.md). Both sizes are 0 then. */
+  isReplicated: z.literal(true).optional(),
   /** How much of each disk the mirror uses. */
   legBytes: counter,
   /** The logical block size of both disks. */
@@ -104,14 +106,47 @@ export function isMirror({ type }: Pick<ResourceDefinition, 'type'>): boolean {
   return type === 'mirror';
 }
 
+export function isReplicated({ type }: Pick<ResourceDefinition, 'type'>): boolean {
+  return type === 'replicated';
+}
+
+/** Whether the log keeps a mirror's record of it. Ask `isMirror` only for what needs a block device. */
+export function hasLegs(resource: Pick<ResourceDefinition, 'type'>): boolean {
+  return isMirror(resource) || isReplicated(resource);
+}
+
+/** The `replicated` resource whose directory holds the data of this service. */
+export function replicatedBelow(
+  { parameters }: { readonly parameters: Readonly<Record<string, unknown>> },
+  resources: readonly ResourceDefinition[],
+): ResourceDefinition | undefined {
+  const holds = (resource: ResourceDefinition) =>
+    String(parameters['directory']).startsWith(`${resource.parameters['directory']}/`);
+  return resources.find((resource) => isReplicated(resource) && holds(resource));
+}
+
+/** The database that a `replicated` resource copies. */
+export function databaseOn(
+  storage: ResourceDefinition,
+  resources: readonly ResourceDefinition[],
+): ResourceDefinition | undefined {
+  return resources.find(
+    (resource) => resource.type === 'postgresql' && replicatedBelow(resource, [storage]),
+  );
+}
+
 /** The names of the group's mirrors that no operator has created. */
 export function uncreatedMirrors(state: HasMirrors, { group, resources }: GroupDefinition) {
-  const names = resources.filter(isMirror).map(({ name }) => name);
+  const names = resources.filter(hasLegs).map(({ name }) => name);
   return names.filter((resource) => mirrorOf(state, { group, resource }) === null);
 }
 
-/** The device of each leg, by node. A definition has them as a list of `NODE=DEVICE`. */
-export function legDevices({ parameters }: ResourceDefinition): ReadonlyMap<NodeId, string> {
+/** The device or the directory of each leg, by node. A mirror's definition has them as a list of `NODE=DEVICE`. */
+export function legDevices({ type, parameters }: ResourceDefinition): ReadonlyMap<NodeId, string> {
+  if (isReplicated({ type })) {
+    const nodes = [parameters['nodes'] ?? []].flat().map(String);
+    return new Map(nodes.map((node) => [node, String(parameters['directory'])]));
+  }
   const legs = [parameters['legs'] ?? []].flat().map(String);
   return new Map(
     legs.map((leg) => [leg.slice(0, leg.indexOf('=')), leg.slice(leg.indexOf('=') + 1)]),
@@ -156,7 +191,7 @@ export function currentLegs({ legs }: MirrorState): readonly NodeId[] {
 
 /** The records of the group's mirrors, by `mirrorKey`. */
 function mirrorsIn(state: HasMirrors, { group, resources }: GroupDefinition) {
-  return resources.filter(isMirror).flatMap(({ name: resource }) => {
+  return resources.filter(hasLegs).flatMap(({ name: resource }) => {
     const mirror = mirrorOf(state, { group, resource });
     return mirror === null ? [] : { key: mirrorKey({ group, resource }), mirror };
   });
@@ -186,12 +221,14 @@ export function mirrorObjection(
   { group, resources }: GroupDefinition,
   node: NodeId,
 ): { readonly code: ProblemCode; readonly why: string } | null {
-  for (const resource of resources.filter(isMirror)) {
+  for (const resource of resources.filter(hasLegs)) {
     const { name } = resource;
     if (!legDevices(resource).has(node))
       return { code: 'MIRROR_NO_LEG', why: `has no leg of ${name}` };
     const mirror = mirrorOf(state, { group, resource: name });
     if (mirror === null) return { code: 'MIRROR_NOT_CREATED', why: `${name} is not created yet` };
+    if (isReplicated(resource) !== (mirror.isReplicated === true))
+      return { code: 'MIRROR_EXISTS', why: `${name} was created as another type` };
     const leg = legOf(mirror, node)?.state ?? 'without a label';
     if (leg !== 'current') return { code: 'MIRROR_LEG_STALE', why: `its leg of ${name} is ${leg}` };
   }

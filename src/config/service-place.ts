@@ -1,6 +1,7 @@
 /** Fits a service, such as `postgresql`, into its group: its data must move with the group, and it needs an address. */
 import type { ResourceDefinition } from '../cluster/definition.ts';
 import { withNeeds } from '../cluster/dependencies.ts';
+import { replicatedBelow } from '../cluster/mirror.ts';
 import { isWithin } from '../linux/mounts.ts';
 import { classOf, MANIFESTS } from '../resources/manifests.ts';
 import { mountPointOf } from '../resources/storage/below.ts';
@@ -74,6 +75,8 @@ function homeOf(
   const directory = String(definition.parameters['directory']);
   const refuse = (detail: string, remedy: string) =>
     source.error('CONFIG_INVALID', [...path, 'directory'], detail, remedy);
+  const copied = replicatedBelow(definition, needed);
+  if (copied !== undefined) return copied;
   const mount = needed.findLast((resource) => {
     const point = mountPointOf(resource);
     return point !== null && isWithin(directory, point);

@@ -15,6 +15,7 @@ import type { Millis } from '../lib/ids.ts';
 import type { ControlMessage } from '../mesh/control.ts';
 import type { MeshEvent } from '../mesh/mesh.ts';
 import { mirrorAgent } from '../resources/storage/mirror/agent.ts';
+import { replicatedAgent } from '../resources/storage/replicated/agent.ts';
 import { volumeAgent } from '../resources/storage/volume/agent.ts';
 import { Clients } from './clients/io/clients.ts';
 import { Liveness } from './detector/io/liveness.ts';
@@ -62,6 +63,8 @@ export class Runtime {
     const crash = (error: unknown) => this.#reactor.fail(error);
     const ask: Questions['ask'] = (to, question) => this.questions.ask(to, question);
     this.encryption = new Encryption({ ...world, node: driver, ask });
+    const log = { state: () => driver.replica.state, submit: this.submit.bind(this) };
+    const dataRecords: Ports['dataRecords'] = (context) => dataRecordsOf(log, context);
     this.mirrors = new LocalMirrors({
       ...world,
       node: driver,
@@ -69,18 +72,19 @@ export class Runtime {
       submit: this.submit.bind(this),
       confirmRead: this.confirmRead.bind(this),
       ask,
+      dataRecords,
       tryEncryption: (peer, daemons) => this.encryption.tryWith(peer, daemons),
     });
     const mirror = mirrorAgent(this.mirrors, world.clock);
-    const agents = new Map([['volume', volume], ['mirror', mirror], ...world.agents]);
-    const log = { state: () => driver.replica.state, submit: this.submit.bind(this) };
+    const replicated = replicatedAgent(this.mirrors.replicas, world.clock);
+    const agents = new Map([...Object.entries({ volume, mirror, replicated }), ...world.agents]);
     const ports: Ports = {
       ...world,
       agents,
       node: driver,
       crash,
       post: (event) => this.post(event),
-      dataRecords: (context) => dataRecordsOf(log, context),
+      dataRecords,
       isLeaseChecked: (epoch) => this.lease.isChecked(epoch),
     };
     this.lease = new LeaseEnforcer({

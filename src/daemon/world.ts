@@ -14,7 +14,7 @@ import type { Trial } from '../linux/network/esp-trial.ts';
 import type { HoldOrder } from '../linux/network/kernel-clients.ts';
 import type { Mesh, Signer } from '../mesh/mesh.ts';
 import type { Question, Reply } from '../mesh/question.ts';
-import type { MirrorPorts } from '../mirror/port.ts';
+import type { MirrorPort, MirrorPorts } from '../mirror/port.ts';
 import type { LogStore } from '../raft/log-store.ts';
 import type { DataRecords, ResourceAgent } from '../resources/agent.ts';
 import type { Prerequisites } from '../resources/prerequisites/prerequisites.ts';
@@ -153,6 +153,8 @@ export type World = {
   readonly openLocks?: () => Promise<LockPort>;
   /** Missing: this world has no mirrors. */
   readonly mirrors?: MirrorPorts;
+  /** Missing: this world has no replicated databases. */
+  readonly beforeCopy?: Pick<MirrorPort, 'runBeforeCopy'>;
   readonly encryption: EncryptionPort;
   /** The process cannot exit while one of its threads waits for a block device. Missing: it has no threads. */
   readonly hasThreadInStorage?: () => boolean;

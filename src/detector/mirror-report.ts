@@ -16,8 +16,10 @@ export const PASSING: readonly string[] = [
 export const mirrorReportSchema = z.object({
   group: id,
   resource: id,
-  /** This node copies to the other leg. `leftMs` null: too early to tell. */
+  /** This node copies to the other leg, or from it if the leg is a directory. `leftMs` null: too early to tell. */
   copy: z.object({ doneBytes: counter, totalBytes: counter, leftMs: millis.nullable() }).optional(),
+  /** From the owner of a replicated database: the bytes of WAL that its standby has not replayed yet. */
+  lagBytes: counter.optional(),
   /** Why the legs are not paired, or still in clear text, or why this one is not current although the log says so. */
   problem: z.object({ code: id, detail: z.string().max(LONGEST_REPORT_DETAIL) }).optional(),
 });

@@ -17,6 +17,7 @@ import { OPERATOR } from './problems/operator.ts';
 import { OWNER } from './problems/owner.ts';
 import { PLANNER } from './problems/planner.ts';
 import { PROGRAMS } from './problems/programs.ts';
+import { REPLICA } from './problems/replica.ts';
 import { SERVERS } from './problems/servers.ts';
 import { STORAGE } from './problems/storage.ts';
 import { VOLUME } from './problems/volume.ts';
@@ -36,6 +37,7 @@ export const PROBLEMS = {
   ...OWNER,
   ...VOLUME,
   ...MIRROR,
+  ...REPLICA,
   ...CONFIG,
   ...MESH,
   ...DAEMON,

@@ -4,6 +4,7 @@ import { groupDefinitionSchema } from '../cluster/definition.ts';
 import { generationSchema } from '../cluster/mirror-generation.ts';
 import { counter, id, list, text } from '../lib/schema.ts';
 import { labelSchema } from '../mirror/label.ts';
+import * as replica from '../replica/exchange.ts';
 
 /** A place in a resource's output. Only the node that wrote it knows its meaning. Empty: near the end. */
 export const cursorSchema = z.string().regex(/^[\w=;]{0,255}$/);
@@ -66,6 +67,21 @@ export const questionSchema = z.discriminatedUnion('kind', [
   }),
   /** Begins a comparison of the legs, or only asks how far it has come. */
   z.object({ kind: z.literal('mirror-compare'), ...aMirror, begins: z.boolean() }),
+  z.object({ kind: z.literal('replica-leg'), ...aMirror }),
+  /** The asking node has checked that the directory may get this label. */
+  z.object({ kind: z.literal('replica-label'), ...aMirror, label: replica.labelSchema }),
+  z.object({
+    kind: z.literal('replica-invite'),
+    ...aMirror,
+    pairing: counter,
+    invitation: replica.invitationSchema,
+  }),
+  z.object({
+    kind: z.literal('replica-update'),
+    ...aMirror,
+    pairing: counter,
+    update: replica.updateSchema,
+  }),
   /** After its reply, the asked node answers encrypted packets for a few seconds. */
   z.object({ kind: z.literal('encryption-trial'), ...keying }),
   /** The caller is going to send its lock traffic with this key. `inUse` names the keys that it sends with now. */
@@ -120,6 +136,11 @@ export const replySchema = z.discriminatedUnion('kind', [
   }),
   z.object({ kind: z.literal('mirror-label'), problem }),
   z.object({ kind: z.literal('mirror-mark'), problem }),
+  z.object({ kind: z.literal('replica-leg'), leg: replica.legReadingSchema.nullable(), problem }),
+  z.object({ kind: z.literal('replica-label'), problem }),
+  z.object({ kind: z.literal('replica-invite'), problem }),
+  /** `digest` is that of the settings that the standby has now. */
+  z.object({ kind: z.literal('replica-update'), digest: id.nullable(), problem }),
   z.object({ kind: z.literal('encryption-trial'), problem }),
   z.object({ kind: z.literal('lock-key'), problem }),
   z.object({

@@ -71,7 +71,7 @@ const NO_SETTINGS = { interconnect: null, beforeCopy: null, encrypts: true } as 
 /** Null: no operator has created the mirror. */
 export function standingOf(state: ClusterState, name: MirrorName, node: NodeId): Standing | null {
   const mirror = mirrorOf(state, name);
-  if (mirror === null) return null;
+  if (mirror === null || mirror.isReplicated) return null;
   const group = groupOf(state, name.group);
   const resource = group?.definition.resources.find(
     (each) => each.name === name.resource && isMirror(each),

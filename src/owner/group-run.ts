@@ -555,7 +555,8 @@ export class GroupRun {
     this.budget.endService(this.now - lastedMs);
     const isStorage = !isVisible(slot);
     // A mount that is read-only or hangs has a sick disk or path, so another node does better.
-    const mayHelp = !isStorage || (code === 'NOT_RUNNING' && this.phase === 'serving');
+    const isSick = isStorage && (code !== 'NOT_RUNNING' || this.phase !== 'serving');
+    const mayHelp = !isSick && code !== 'PRIMARY_CRASHED';
     const isPossible = mayHelp && this.lease === 'valid' && this.slots.mayRestart(slot);
     const isFull = lacksFreeSpace(slot, code);
     const isFree =

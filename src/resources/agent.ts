@@ -7,12 +7,15 @@ import type { ResourceDefinition } from '../cluster/definition.ts';
 import type { DiskUse } from '../cluster/disk-names.ts';
 import type { DiskPast } from '../cluster/disk-past.ts';
 import type { ImagePin } from '../cluster/image-pin.ts';
+import type { MirrorName } from '../cluster/mirror.ts';
 import type { DataRecord, DataStamp, ExpectedData } from '../cluster/service-data.ts';
 import type { DiskKeys } from '../cluster/state.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { DiskIdentity } from '../lib/disk-identity.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
 import type { Teardown } from '../linux/teardown.ts';
+import type { ReplicaPort } from '../replica/port.ts';
+import type { Problem } from '../replica/situation.ts';
 
 export type ActionContext = {
   readonly group: GroupId;
@@ -111,6 +114,32 @@ export type ImageRecord = {
   ): Promise<void>;
 };
 
+/** The database on a `replicated` resource, as the log defines it now. */
+export type ReplicaSubject = {
+  readonly definition: ResourceDefinition;
+  readonly context: Omit<ActionContext, 'signal'>;
+  /** The addresses on the interconnects: of this node, and of the nodes of both legs. */
+  readonly ownHosts: readonly string[];
+  readonly legHosts: readonly string[];
+};
+
+/** Port: the daemon's side of one replicated database (src/replica/README.md). */
+export type ReplicaHost = {
+  readonly name: MirrorName;
+  readonly place: Pick<ActionContext, 'clusterId' | 'node'>;
+  /** Null: the group no longer has the resource, or no database on it. */
+  subject(): ReplicaSubject | null;
+  /**
+   * Checks the leg, and resolves when the log says that it serves alone. Each launch or promotion of the primary
+   * follows a call. @throws HoldfastError; the signal's reason
+   */
+  take(signal: AbortSignal): Promise<void>;
+  /** Resolves when the standby has the present settings, or with the reason why it has not. */
+  updateStandby(): Promise<Problem | null>;
+  /** Whether the other leg would take the group at once. */
+  mayFailOver(): boolean;
+};
+
 export type Progress = {
   /** The action ends, or reports again, within this time from now. */
   readonly withinMs: Millis;
@@ -183,6 +212,8 @@ export type ResourceAgent = {
   ): Promise<ClientPlace | null>;
   /** Addresses only, before `apply` stops a group: ADDRESS_TAKEN if any machine has it. Changes nothing. */
   checkUnused?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
+  /** PostgreSQL only: the daemon calls it once for each `replicated` resource, before any action of the database. */
+  openReplica?(host: ReplicaHost): ReplicaPort;
   /** Does the work that is invisible outside, such as making a device that stays down. Needs no lease. */
   prepare(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   start(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;

@@ -26,5 +26,6 @@ export { manifest as luks } from './storage/luks/manifest.ts';
 export { manifest as mirror } from './storage/mirror/manifest.ts';
 export { manifest as partition } from './storage/partition/manifest.ts';
 export { manifest as 'power-fence' } from './storage/power-fence/manifest.ts';
+export { manifest as replicated } from './storage/replicated/manifest.ts';
 export { manifest as volume } from './storage/volume/manifest.ts';
 export { manifest as 'volume-group' } from './storage/volume-group/manifest.ts';

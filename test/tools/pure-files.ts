@@ -16,6 +16,7 @@ export const DAEMON_SUBJECTS: readonly string[] = [
   'clients',
   'volume',
   'mirror',
+  'replica',
 ];
 
 const PURE: readonly string[] = [
@@ -27,6 +28,7 @@ const PURE: readonly string[] = [
   'src/planner/',
   'src/volume/',
   'src/mirror/',
+  'src/replica/',
   'src/operator/what-if/',
   'src/fencing/protocol/',
   'src/owner/',

@@ -13,7 +13,7 @@ import { mapValues } from '../../lib/map.ts';
 import type { CommandOf } from '../command.ts';
 import {
   currentLegs,
-  isMirror,
+  hasLegs,
   type Leg,
   leastAgeOf,
   legDevices,
@@ -51,6 +51,7 @@ export const createMirror: GroupRule<'mirror-create'> = (state, group, command) 
   const mirror = {
     id,
     ...(version && { version }),
+    ...(command.isReplicated && { isReplicated: true as const }),
     legBytes,
     blockBytes,
     legs: Object.fromEntries(legs),
@@ -255,6 +256,7 @@ export const trustLeg: GroupRule<'mirror-trust'> = (state, group, command) => {
   const mirror: MirrorState = {
     id,
     ...(version && { version }),
+    ...(command.isReplicated && { isReplicated: true as const }),
     legBytes,
     blockBytes,
     legs,
@@ -334,7 +336,7 @@ function withLeg(mirror: MirrorState, node: NodeId, leg: Leg): MirrorState {
 
 function definedNodes({ definition }: GroupState, { resource }: MirrorName): readonly NodeId[] {
   const found = definition.resources.find(({ name }) => name === resource);
-  return found !== undefined && isMirror(found) ? [...legDevices(found).keys()] : [];
+  return found !== undefined && hasLegs(found) ? [...legDevices(found).keys()] : [];
 }
 
 function change(

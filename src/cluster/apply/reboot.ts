@@ -5,7 +5,7 @@
 import type { GroupId, NodeId } from '../../lib/ids.ts';
 import type { CommandOf } from '../command.ts';
 import type { GroupDefinition } from '../definition.ts';
-import { isMirror, legDevices } from '../mirror.ts';
+import { hasLegs, legDevices } from '../mirror.ts';
 import { allowsNode, policyOf } from '../policy.ts';
 import { memberOf, membersInOrder } from '../queries.ts';
 import type { ClusterState, MemberState } from '../state.ts';
@@ -95,7 +95,7 @@ function mayRunOn(state: ClusterState, group: GroupDefinition, node: NodeId): bo
   const limits = volumesUsedBy(group).map((name) => volumeOf(state, name)?.definition.nodes ?? []);
   return (
     allowsNode(policyOf(group), node) &&
-    group.resources.filter(isMirror).every((mirror) => legDevices(mirror).has(node)) &&
+    group.resources.filter(hasLegs).every((mirror) => legDevices(mirror).has(node)) &&
     limits.every((nodes) => nodes.length === 0 || nodes.includes(node))
   );
 }

@@ -22,6 +22,7 @@ export const CLAIMS_BY_TYPE: Readonly<Record<string, readonly ClaimRule[]>> = {
   opensmtpd: [{ parameter: 'directory', kind: 'directory' }],
   postgresql: [{ parameter: 'directory', kind: 'directory' }],
   redis: [{ parameter: 'directory', kind: 'directory' }],
+  replicated: [{ parameter: 'directory', kind: 'mount point' }],
   samba: [{ parameter: 'directory', kind: 'directory' }],
   systemd: [{ parameter: 'unit', kind: 'unit' }],
   'virtual-mac': [{ parameter: 'mac', kind: 'MAC address' }],

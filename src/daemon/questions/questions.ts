@@ -9,6 +9,7 @@ import type { QuestionMessage } from '../../mesh/control.ts';
 import type { Question, Reply } from '../../mesh/question.ts';
 import type { OfKind } from '../events.ts';
 import { isAboutMirror, type LocalMirrors } from '../mirror/io/local-mirrors.ts';
+import { isAboutReplica } from '../replica/io/local-replicas.ts';
 import type { Ports } from '../world.ts';
 import { type Encryption, isAboutEncryption } from './encryption.ts';
 
@@ -20,7 +21,7 @@ const failed = (detail: string): Reply => ({ kind: 'failed', detail });
 
 export class Questions {
   readonly #ports: Ports;
-  readonly #mirrors: Pick<LocalMirrors, 'answer'> | undefined;
+  readonly #mirrors: Pick<LocalMirrors, 'answer' | 'replicas'> | undefined;
   readonly #encryption: Pick<Encryption, 'answer'> | undefined;
   /** The key is the asked node and the request id. */
   readonly #asked = new Map<string, (reply: Reply) => void>();
@@ -30,7 +31,7 @@ export class Questions {
 
   constructor(
     ports: Ports,
-    mirrors?: Pick<LocalMirrors, 'answer'>,
+    mirrors?: Pick<LocalMirrors, 'answer' | 'replicas'>,
     encryption?: Pick<Encryption, 'answer'>,
   ) {
     this.#encryption = encryption;
@@ -78,6 +79,10 @@ export class Questions {
     const { inspect } = this.#ports;
     if (this.#mirrors !== undefined && isAboutMirror(question))
       return await this.#mirrors.answer(question).catch((error) => failed(messageOf(error)));
+    if (this.#mirrors !== undefined && isAboutReplica(question))
+      return await this.#mirrors.replicas
+        .answer(question)
+        .catch((error) => failed(messageOf(error)));
     if (this.#encryption !== undefined && isAboutEncryption(question))
       return await this.#encryption.answer(question).catch((error) => failed(messageOf(error)));
     if (inspect === undefined) return failed('it answers no questions');

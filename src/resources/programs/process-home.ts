@@ -49,6 +49,8 @@ export type ProcessHomeOptions = {
 /** The daemon's own cgroup, and the top of systemd's tree if applications can be limited there. */
 type Bases = { readonly own: string; readonly root: string | null };
 
+export type HomeName = Pick<Action, 'name' | 'clusterId' | 'node' | 'group'>;
+
 export class ProcessHomes {
   readonly #options: ProcessHomeOptions;
   #bases: Promise<Bases | null> | null = null;
@@ -60,7 +62,7 @@ export class ProcessHomes {
   }
 
   /** Makes the cgroup if it is missing; null where there are none. */
-  async make(action: Action): Promise<string | null> {
+  async make(action: HomeName): Promise<string | null> {
     return await this.#create(action, await this.#path(action));
   }
 
@@ -88,7 +90,7 @@ export class ProcessHomes {
   }
 
   /** The cgroup if a process still runs in it, else null. */
-  async inhabited(action: Action): Promise<string | null> {
+  async inhabited(action: HomeName): Promise<string | null> {
     const path = await this.#path(action);
     return path !== null && isPopulated(path) === true ? path : null;
   }
@@ -147,18 +149,18 @@ export class ProcessHomes {
     void boundLog(this.logPath(action));
   }
 
-  async #path(action: Action): Promise<string | null> {
+  async #path(action: HomeName): Promise<string | null> {
     return this.made(action) ?? (await this.#choosePath(action));
   }
 
-  async #choosePath(action: Action): Promise<string | null> {
+  async #choosePath(action: HomeName): Promise<string | null> {
     const bases = await this.#findBases();
     if (bases === null) return null;
     const unlimited = below(bases.own, action);
     return bases.root === null || isPopulated(unlimited) ? unlimited : below(bases.root, action);
   }
 
-  async #create(action: Action, path: string | null): Promise<string | null> {
+  async #create(action: HomeName, path: string | null): Promise<string | null> {
     if (path === null) return null;
     const root = (await this.#findBases())?.root ?? null;
     createCgroup(path);
@@ -179,18 +181,13 @@ async function findBases(): Promise<Bases | null> {
   return own === null ? null : { own, root: rootForLimits(own) };
 }
 
-const below = (base: string, action: Action) => join(base, 'holdfast', homeOf(action).cgroup);
+const below = (base: string, action: HomeName) => join(base, 'holdfast', homeOf(action).cgroup);
 
 /**
  * Paths below the base of cgroups and below the directory of logs. `@` also keeps a name apart from the
  * kernel's own files in a cgroup (`cgroup.procs`).
  */
-export function homeOf({
-  name,
-  clusterId,
-  node,
-  group,
-}: Pick<Action, 'name' | 'clusterId' | 'node' | 'group'>): {
+export function homeOf({ name, clusterId, node, group }: HomeName): {
   readonly cgroup: string;
   readonly log: string;
 } {

@@ -1,9 +1,11 @@
 /** What one action says about a service: its place, its addresses and the record of its data. */
 import { withNeeds } from '../../cluster/dependencies.ts';
+import { replicatedBelow } from '../../cluster/mirror.ts';
 import type { DataRecord } from '../../cluster/service-data.ts';
 import { assertDefined } from '../../lib/assert.ts';
 import { isWithin } from '../../linux/mounts.ts';
 import type { Action } from '../base-agent.ts';
+import { mountsOf } from '../prerequisites/survey.ts';
 import { mountPointOf } from '../storage/below.ts';
 import { parseCidr } from '../values.ts';
 import type { serviceSchema } from './manifest.ts';
@@ -31,7 +33,8 @@ export function storageOf({ resources, parameters }: ServiceAction): string {
     const point = mountPointOf(resource);
     return point && isWithin(parameters.directory, point);
   });
-  return (mount ?? resources.find(({ type }) => type === 'volume'))?.name ?? 'FILESYSTEM';
+  const other = resources.find(({ type }) => type === 'replicated' || type === 'volume');
+  return (mount ?? other)?.name ?? 'FILESYSTEM';
 }
 
 export function placeOf({ group, name, needs, resources, parameters }: Resource) {
@@ -41,7 +44,15 @@ export function placeOf({ group, name, needs, resources, parameters }: Resource)
   const run = `/run/holdfast.${group}/${name}`;
   const cache = `/var/cache/holdfast.${group}/${name}`;
   const { directory, port } = parameters;
-  return { directory, port, group, run, cache, addresses, ips, endpoints };
+  const below = replicatedBelow({ parameters: { directory } }, resources);
+  const copied = below && { copied: String(below.parameters['directory']) };
+  return { directory, ...copied, port, group, run, cache, addresses, ips, endpoints };
+}
+
+/** The directories whose contents move with the service. */
+export function homesOf(action: Resource): readonly string[] {
+  const { copied } = placeOf(action);
+  return copied === undefined ? mountsOf(action) : [copied];
 }
 
 /** Whether the address is new to the group, or an edit of `needs` has made it new to this server. */

@@ -234,7 +234,7 @@ const isWritten = ({ use }: Place) => use !== 'read';
 async function examine(options: DataOptions): Promise<Directory> {
   const { service, site, setup } = options;
   const path = await setup.wait(trustedPath(site.directory));
-  const storage = await setup.wait(sharedStorage(options.mountPoints));
+  const storage = await setup.wait(sharedStorage(options.mountPoints, site.copied));
   const mount = requireShared(storage, path, '`directory`');
   if (service.needsRoot) await setup.wait(requireProtected(site.directory));
   const isExposed = await setup.wait(canBeRedirected(site.directory, path));

@@ -44,7 +44,8 @@ export async function readMark(service: Service, site: Site, setup: Setup): Prom
     ? [await anchorOf(`${site.directory}/${service.anchor}`, setup)]
     : [];
   const token = text.slice(0, TOKEN_BYTES).replace(/[^\da-f-]/g, '');
-  const births = [marker, ...anchors].map(birthOf).join();
+  // Each leg of a replicated database is a copy, and its generation tells it from a backup.
+  const births = site.copied === undefined ? [marker, ...anchors].map(birthOf).join() : '';
   const [, stampMs = '0', loss] =
     /^\n(\d{1,15})\b(?: loss ([\d,]+))?/.exec(text.slice(TOKEN_BYTES)) ?? [];
   return {

@@ -5,6 +5,7 @@ import type { Outcome } from '../agent.ts';
 import { failed } from '../outcome.ts';
 import type { OwnLogic } from '../programs/application/agent.ts';
 import { type DataOptions, prepareData } from './data-directory.ts';
+import type { LegPlace, OpenLeg } from './legs.ts';
 import { freeAddresses, linkSockets } from './local-clients.ts';
 import { refuseOpenAt } from './opening.ts';
 import type { LocalAccess, Site } from './port.ts';
@@ -17,6 +18,8 @@ export type LauncherOptions = {
   readonly logLimitBytes: number;
   /** The floating addresses that an edit has added since the last server. */
   readonly addedIps: readonly string[];
+  /** Null: the data are not replicated. */
+  readonly replica: OpenLeg | null;
 };
 
 /** What the last launch has done for local clients. */
@@ -31,6 +34,8 @@ export class Launcher {
   readonly #options: LauncherOptions;
   #local: LocalPlaces | null = null;
   #addsAddresses = true;
+  /** Set if the last `setUp` has found a standby to promote. */
+  #standby: LegPlace | null = null;
   /** What the first try has expected. No server has served since, so `holdfast data accept` covers all tries. */
   #origin: ExpectedData['kind'] | undefined;
 
@@ -44,6 +49,7 @@ export class Launcher {
     const { service, site, setup } = options;
     const access = service.localAccess;
     this.#local = null;
+    const leg = await this.#findLeg(signal);
     // A node that is known to sort differently must not use up a `holdfast data accept`.
     if (options.expected.kind !== 'recorded') await service.sortGuard?.checkStart(options);
     this.#origin ??= options.expected.kind;
@@ -56,14 +62,25 @@ export class Launcher {
     );
     if (this.#origin === 'recorded') await refuseOpenAt(addedIps, options);
     await settleSorting?.(more);
+    const ofLeg = leg === null ? [] : await this.#takeLeg({ ...leg, setup }, signal);
     if (access === undefined || wanted === undefined) return more;
-    const addresses = this.#addsAddresses ? await freeAddresses(wanted, site) : [];
+    const addsAddresses = this.#addsAddresses && this.#standby === null;
+    const addresses = addsAddresses ? await freeAddresses(wanted, site) : [];
     // Remote clients wait, so this runs beside the launch. The monitor repeats it, and reports what fails.
     const linking = linkSockets({ access, site, setup: new Setup(null, signal, prefix) }, wanted);
     this.#local = { access, site, addresses, linked: linking.catch(() => null) };
-    return addresses.length === 0
-      ? more
-      : [...more, ...access.listenOn([...site.ips, ...addresses])];
+    const hosts = new Set([...site.ips, ...addresses, ...(leg?.ownHosts ?? [])]);
+    return [
+      ...more,
+      ...ofLeg,
+      ...(hosts.size > site.ips.length ? access.listenOn([...hosts]) : []),
+    ];
+  };
+
+  readonly inherit: NonNullable<OwnLogic['inherit']> = async (run, signal) => {
+    if (this.#standby !== null)
+      await this.#options.replica?.leg.promote(this.#standby, run, signal);
+    return this.#standby !== null;
   };
 
   /** Takes the outcome of a start that has succeeded. The next resource may connect to the usual socket at once. */
@@ -83,5 +100,20 @@ export class Launcher {
     if (code !== 'APPLICATION_EXITED' || !this.#local?.addresses.length) return false;
     this.#addsAddresses = false;
     return true;
+  }
+
+  async #findLeg(signal: AbortSignal): Promise<LegPlace | null> {
+    const { replica } = this.#options;
+    if (replica === null) return null;
+    const place = await replica.locate(signal);
+    this.#standby = (await replica.leg.isPromotable(place)) ? place : null;
+    return place;
+  }
+
+  /** This makes the other leg stale, so it follows all checks that could refuse the start. */
+  async #takeLeg(place: LegPlace, signal: AbortSignal): Promise<readonly string[]> {
+    const { replica } = this.#options;
+    await replica?.host.take(signal);
+    return replica === null || this.#standby !== null ? [] : await replica.leg.prepareLaunch(place);
   }
 }

@@ -9,7 +9,7 @@ import type { Service } from './port.ts';
 
 const port = z.int().min(1).max(65_535);
 
-const plainPath = matching(
+export const plainPath = matching(
   /^\/[\w/.@+-]+$/,
   'an absolute path of letters, digits and _ . @ + -',
 ).transform((path) => resolve(path));

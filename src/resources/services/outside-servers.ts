@@ -21,6 +21,7 @@ import { realpath } from '../../linux/files.ts';
 import { KeyedMutex } from '../../linux/keyed-mutex.ts';
 import { isWithin, mountAt, mountOver, mounts } from '../../linux/mounts.ts';
 import { type FoundProcess, findProcesses } from '../../linux/process/find.ts';
+import { isRunning } from '../../linux/process/process.ts';
 import { searchPath } from '../../linux/process/run.ts';
 import type { ActionContext } from '../agent.ts';
 import { keyOf } from '../base-agent.ts';
@@ -52,12 +53,20 @@ export class OutsideServers {
   readonly #applications: ApplicationAgent;
   readonly #programs: Service['byHand'];
   readonly #clock: Clock;
+  readonly #isStandby: (pid: number) => boolean;
   readonly #turns = new KeyedMutex();
   readonly #searches = new Map<string, AbortController>();
   /** Each directory without links, as /proc names it. */
   readonly #realPaths = new Map<string, string>();
 
-  constructor(applications: ApplicationAgent, { byHand }: Service, clock: Clock) {
+  /** @param isStandby whether Holdfast has started this process for a leg (`legs.ts`) */
+  constructor(
+    applications: ApplicationAgent,
+    { byHand }: Service,
+    clock: Clock,
+    isStandby: (pid: number) => boolean = () => false,
+  ) {
+    this.#isStandby = isStandby;
     this.#applications = applications;
     this.#programs = byHand;
     this.#clock = clock;
@@ -156,7 +165,9 @@ export class OutsideServers {
         const onData = found.filter(
           (process) => names.includes(process.program) && isEqual(process.directory, location),
         );
-        const servers = onData.filter(({ isInstalled }) => isInstalled);
+        const servers = onData.filter(
+          (process) => process.isInstalled && isRunning(process) && !this.#isStandby(process.pid),
+        );
         look.lookalikes = onData.filter(({ isInstalled }) => !isInstalled);
         if (servers.length === 0) break;
         const mainPid = pidFile === undefined ? null : await pidIn(pidFile);

@@ -17,9 +17,15 @@ export type SharedStorage = {
   readonly table: readonly Mount[];
   /** The group's own mounts. The first one of a device is the file system itself, and later ones are binds. */
   readonly own: readonly Mount[];
+  /** For a replicated service: only what lies in this directory moves with it, whatever its mount. */
+  readonly copied?: string;
 };
 
-export async function sharedStorage(mountPoints: readonly string[]): Promise<SharedStorage> {
+export async function sharedStorage(
+  mountPoints: readonly string[],
+  copied?: string,
+): Promise<SharedStorage> {
+  if (copied !== undefined) return { table: mounts(), own: [], copied: await trustedPath(copied) };
   const points = await Promise.all(mountPoints.map(trustedPath));
   const table = mounts();
   const own = points.flatMap((point) => {
@@ -37,6 +43,11 @@ export async function sharedStorage(mountPoints: readonly string[]): Promise<Sha
  */
 export function requireShared(storage: SharedStorage, path: string, origin: string): Mount {
   const mount = visibleMount(path, storage.table);
+  if (storage.copied !== undefined) {
+    if (mount !== null && isWithin(path, storage.copied)) return mount;
+    const detail = `${origin} leads to ${path}, which lies outside ${storage.copied}`;
+    throw new HoldfastError('SERVICE_DATA_LOCAL', { detail });
+  }
   const filesystem = storage.own.find(({ device }) => device === mount?.device);
   if (filesystem !== undefined) return filesystem;
   const detail = `${origin} leads to ${path}, which lies on the mount ${mount?.directory ?? '/'}`;

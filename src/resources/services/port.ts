@@ -16,6 +16,7 @@ import type { UserAndGroup } from '../../linux/process/user.ts';
 import type { Outcome } from '../agent.ts';
 import type { StoppingServer } from '../programs/outside-waits.ts';
 import type { ProbeOptions } from '../programs/readiness.ts';
+import type { Leg, LegTools } from './legs.ts';
 import type { RestartVerdict } from './restart-finding.ts';
 import type { Setup } from './setup.ts';
 import type { WarmCacheOptions, Warming } from './warm-cache.ts';
@@ -34,6 +35,8 @@ export type Site = {
   readonly group: string;
   /** Its data and settings, on the shared disk. */
   readonly directory: string;
+  /** The directory of the `replicated` resource that holds `directory`. Missing: the data are on a mount of the group. */
+  readonly copied?: string;
   /** A directory of the owner for sockets and PID files. A reboot empties it. */
   readonly run: string;
   /** For large temporary files, on the local disk. A type that needs it creates it. */
@@ -308,6 +311,8 @@ export type Service = {
    * Tells without a program whether the starting server with this process id admits clients. Null: only `probe` can.
    */
   readiness?(site: Site, pid: number): Promise<Outcome | null>;
+  /** For a server that can run on a `replicated` resource. */
+  openLeg?(tools: LegTools): Leg;
   /** Make it with `probeOf` of `probe.ts`. */
   probe(site: Site, bound: ProbeOptions): Promise<Outcome>;
 };

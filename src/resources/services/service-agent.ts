@@ -9,6 +9,7 @@ import { candidateOf, type Resource, recordOf, type ServiceAction } from './acti
 import { CacheWarmer } from './cache-warmer.ts';
 import { findingOfNextStart } from './data-directory.ts';
 import { Installations } from './installations.ts';
+import { Legs } from './legs.ts';
 import { serviceSchema } from './manifest.ts';
 import { judgeMissing } from './needs.ts';
 import { NodeFitness } from './node-fitness.ts';
@@ -34,15 +35,18 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
   readonly #monitor: ServiceMonitor;
   readonly #stopper: Stopper;
   readonly #starter: Starter;
+  readonly #legs: Legs;
+  readonly openReplica?: NonNullable<ResourceAgent['openReplica']>;
 
   constructor(options: Options, service: Service) {
     super();
     const { clock, log = () => {} } = options;
     const applications = new ApplicationAgent(options);
     const installations = new Installations(service, clock);
-    const outside = new OutsideServers(applications, service, clock);
     const sites = new Sites({ service, installations });
     const fitness = new NodeFitness({ service, clock, installations, sites });
+    const legs = new Legs(options, { service, sites, fitness });
+    const outside = new OutsideServers(applications, service, clock, (pid) => legs.holds(pid));
     const warmer = new CacheWarmer(service);
     const parts = { service, clock, applications, installations, outside, sites, fitness, warmer };
     this.#service = service;
@@ -53,7 +57,10 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     this.#fitness = fitness;
     this.#monitor = new ServiceMonitor(parts, log);
     this.#stopper = new Stopper({ ...parts, monitor: this.#monitor });
-    this.#starter = new Starter({ ...parts, monitor: this.#monitor, stopper: this.#stopper });
+    this.#starter = new Starter({ ...parts, legs, monitor: this.#monitor, stopper: this.#stopper });
+    this.#legs = legs;
+    const { openLeg } = service;
+    if (openLeg !== undefined) this.openReplica = (host) => legs.open(host, openLeg);
   }
 
   protected override onPrepare(action: ServiceAction): Promise<Outcome> {
@@ -74,8 +81,8 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     return this.#starter.adopt(action, note);
   }
 
-  protected onMonitor(action: ServiceAction): Promise<Outcome> {
-    return this.#monitor.check(action);
+  protected async onMonitor(action: ServiceAction): Promise<Outcome> {
+    return this.#legs.judgeExit(action, await this.#monitor.check(action));
   }
 
   protected onStop(action: ServiceAction): Promise<Outcome> {
@@ -144,7 +151,11 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     const reload =
       typeof how === 'string' ? how : [...(await this.#sites.prefixOf(action)), ...how];
     const parameters = { ...definition.parameters, reload };
-    return await this.#applications.reload({ ...definition, parameters }, context);
+    const reloaded = await this.#applications.reload({ ...definition, parameters }, context);
+    const problem =
+      reloaded.status === 0 ? await this.#legs.of(action)?.host.updateStandby() : null;
+    if (problem == null) return reloaded;
+    return failed('RELOAD_FAILED', `the standby has not got the settings: ${problem.detail}`);
   });
 
   readonly flush = this.verb(async (action) => {
@@ -158,7 +169,9 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
   }
 
   protected override onWatch(action: ServiceAction, changed: Changed): void {
-    this.#applications.watch(...this.#sites.asApplication(action), changed);
+    this.#applications.watch(...this.#sites.asApplication(action), (outcome) =>
+      changed(this.#legs.judgeExit(action, outcome)),
+    );
   }
 
   protected onTeardown(action: Resource) {

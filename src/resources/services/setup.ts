@@ -14,7 +14,7 @@ import { lstat, rm, writeFile } from '../../linux/files.ts';
 import { areHardLinksProtected } from '../../linux/host/path-walk.ts';
 import { withPinned } from '../../linux/host/trusted-path.ts';
 import { gnuProgram, syncCommand } from '../../linux/process/portable-commands.ts';
-import { type Completion, run } from '../../linux/process/run.ts';
+import { type Completion, type RunOptions, run } from '../../linux/process/run.ts';
 import type { Command } from '../programs/application/agent.ts';
 import { LONGEST_START_MS } from '../programs/start-progress.ts';
 
@@ -60,6 +60,11 @@ export class Setup {
     return new Setup(this.#command, this.#signal, prefix);
   }
 
+  /** The arguments that switch to the user. */
+  get prefix(): readonly string[] {
+    return this.#prefix;
+  }
+
   get isOfStart(): boolean {
     return this.#command !== null;
   }
@@ -92,8 +97,16 @@ export class Setup {
 
   /** Runs a command that changes nothing. Any exit status is an answer. */
   ask(...argv: readonly string[]): Promise<Completion> {
-    const options = { signal: this.#signal, timeoutMs: LONGEST_START_MS, directory: '/' };
-    return run([...this.#prefix, ...argv], options);
+    return run([...this.#prefix, ...argv], this.#runOptions);
+  }
+
+  /** Like `ask`, with a text on standard input. The command never runs among the application's processes. */
+  askWith(input: string, ...argv: readonly string[]): Promise<Completion> {
+    return run([...this.#prefix, ...argv], { ...this.#runOptions, input });
+  }
+
+  get #runOptions(): RunOptions {
+    return { signal: this.#signal, timeoutMs: LONGEST_START_MS, directory: '/' };
   }
 
   /** What a command prints, trimmed. The command must succeed. */

@@ -7,10 +7,10 @@ import { asServiceUser } from '../../linux/process/user.ts';
 import { assignments } from '../../linux/process/variables.ts';
 import { MANIFESTS } from '../manifests.ts';
 import { reused } from '../parameters.ts';
-import { mountsOf } from '../prerequisites/survey.ts';
 import type { OwnLogic } from '../programs/application/agent.ts';
 import { pidIn } from '../programs/application/pid-file.ts';
 import {
+  homesOf,
   placeOf,
   type Resource,
   recordOf,
@@ -124,7 +124,7 @@ export class Sites {
     return {
       ...this.stampOptions(action, setup),
       node: action.node,
-      mountPoints: mountsOf(action),
+      mountPoints: homesOf(action),
       needsSyncMount: MANIFESTS.get(action.type)?.service?.needsSyncMount ?? false,
       names: { service: action.name, storage: storageOf(action) },
       record: () => recordOf(action),

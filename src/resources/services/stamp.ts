@@ -8,6 +8,8 @@
  *
  * A backup may lack the marker file. So a graceful stop also commits a *seal*: the modification times of the server's
  * control files. The seal counts only until the next stamp, so a failover after a crash never depends on it.
+ *
+ * A replicated database has no stamps, because the WAL would not carry them. Its legs have generations instead.
  */
 import type { DataStamp, ExpectedData } from '../../cluster/service-data.ts';
 import type { Millis } from '../../lib/ids.ts';
@@ -57,6 +59,7 @@ export async function renewStamp(
   own: Mark,
   { seal = [], loss }: Pick<DataStamp, 'seal'> & Pick<Mark, 'loss'> = {},
 ): Promise<void> {
+  if (site.copied !== undefined) return;
   const atMs = Math.max(Date.now(), own.stamp.atMs + 1);
   const marker = `${site.directory}/${MARKER}`;
   const line = loss === undefined ? `${atMs}` : `${atMs} loss ${loss.join()}`;
@@ -66,6 +69,7 @@ export async function renewStamp(
 
 /** Runs after a graceful stop. It leaves data alone that were replaced while the server ran. */
 export async function sealData(options: StampOptions): Promise<void> {
+  if (options.site.copied !== undefined) return;
   const found = await identify(options);
   if (found.kind !== 'marked' || decide(options.expected, found) !== 'serve') return;
   await renewStamp(options, found, { seal: await syncControlFiles(options) });

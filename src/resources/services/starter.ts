@@ -5,14 +5,14 @@ import { isWithin } from '../../linux/mounts.ts';
 import type { Outcome } from '../agent.ts';
 import { keyOf } from '../base-agent.ts';
 import { misconfigured } from '../parameters.ts';
-import { mountsOf } from '../prerequisites/survey.ts';
 import type { ApplicationAgent, OwnLogic } from '../programs/application/agent.ts';
 import { untilReleased } from '../programs/readiness.ts';
 import { DEGRADED } from '../verdict.ts';
-import { isAdded, type ServiceAction } from './action.ts';
+import { homesOf, isAdded, type ServiceAction } from './action.ts';
 import type { CacheWarmer } from './cache-warmer.ts';
 import { noteStartedServer } from './data-directory.ts';
 import { Launcher } from './launcher.ts';
+import type { Legs } from './legs.ts';
 import type { NodeFitness } from './node-fitness.ts';
 import type { OutsideServers } from './outside-servers.ts';
 import { logLimitBytes } from './recovery.ts';
@@ -30,6 +30,7 @@ type Parts = {
   readonly fitness: NodeFitness;
   readonly monitor: ServiceMonitor;
   readonly stopper: Stopper;
+  readonly legs: Legs;
 };
 
 export class Starter {
@@ -41,6 +42,7 @@ export class Starter {
   readonly #fitness: NodeFitness;
   readonly #monitor: ServiceMonitor;
   readonly #stopper: Stopper;
+  readonly #legs: Legs;
   /** By resource: the floating addresses of the last server that has run under this daemon. */
   readonly #servedIps = new Map<string, readonly string[]>();
 
@@ -53,13 +55,14 @@ export class Starter {
     this.#fitness = parts.fitness;
     this.#monitor = parts.monitor;
     this.#stopper = parts.stopper;
+    this.#legs = parts.legs;
   }
 
   async start(action: ServiceAction): Promise<Outcome> {
     if (this.#sites.of(action).ips.length === 0)
       throw misconfigured(action, 'needs', 'no floating-ip');
     // A file may name a volume that another file defines.
-    if (!mountsOf(action).some((point) => isWithin(action.parameters.directory, point)))
+    if (!homesOf(action).some((point) => isWithin(action.parameters.directory, point)))
       throw misconfigured(action, 'directory', 'it would not move with the group');
     const { fit, prefix } = await abortable(this.#fitness.lookForStart(action), action.signal);
     if (fit.status !== 0) return fit;
@@ -79,6 +82,7 @@ export class Starter {
       prefix,
       logLimitBytes: logLimitBytes(action),
       addedIps,
+      replica: this.#legs.of(action),
     });
     const outcome = await this.#startOwnServer(action, launcher);
     if (outcome.status !== 0 && !DEGRADED.has(outcome.status)) return outcome;
@@ -112,7 +116,12 @@ export class Starter {
     const [definition, context] = this.#sites.asApplication(action);
     // A server that fails to start removes its PID file too, so only the status counts.
     const isGracefulExit: OwnLogic['isGracefulExit'] = async ({ status }) => status === 0;
-    const starting = { ...context, setUp: launcher.setUp, isGracefulExit };
+    const starting = {
+      ...context,
+      setUp: launcher.setUp,
+      inherit: launcher.inherit,
+      isGracefulExit,
+    };
     await this.#outside.takeInBeforeStart(subject);
     let isCrossed = this.#applications.runsForeign(action);
     for (let tries = 1; ; tries += 1) {

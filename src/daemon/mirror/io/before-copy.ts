@@ -6,7 +6,7 @@ import type { MirrorName } from '../../../cluster/mirror.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import type { MirrorProblem } from '../../../mirror/leg-state.ts';
 import type { MirrorPort } from '../../../mirror/port.ts';
-import type { Standing } from '../../../mirror/situation.ts';
+import type { Standing as MirrorStanding } from '../../../mirror/situation.ts';
 import { type MirrorWorld, problemOf } from './mirror-world.ts';
 
 const AGAIN_AFTER_MS: Millis = 10_000;
@@ -18,6 +18,11 @@ type Run =
   /** The mark tells this time of staleness from the next one, in case this daemon sees nothing in between. */
   | { readonly kind: 'succeeded'; readonly mark: number | null }
   | { readonly kind: 'failed'; readonly againAtMs: Millis };
+
+/** A replicated database has these too. */
+type Standing = Pick<MirrorStanding, 'isStale' | 'beforeCopy' | 'mark' | 'peer'> & {
+  readonly leg: { readonly device: string; readonly label: { readonly node: string } } | null;
+};
 
 type World = Pick<MirrorWorld, 'clock' | 'logger' | 'crash'>;
 

@@ -36,7 +36,7 @@ import { BeforeCopy } from './before-copy.ts';
 import { ChangeOver } from './change-over.ts';
 import { LegReport } from './leg-report.ts';
 import { type ExportRequest, LegTasks } from './leg-tasks.ts';
-import { type MirrorWorld, problemOf } from './mirror-world.ts';
+import { type MirrorWorld, problemOf, waysTo } from './mirror-world.ts';
 
 type Options = {
   readonly name: MirrorName;
@@ -308,7 +308,7 @@ export class LegRunner implements LocalMirror {
     const facts = this.port.look();
     const isDark = node.pulse.darknessOf(standing.peer).kind === 'dark';
     // The view is costly, and an open link needs no heartbeats.
-    const isHeard = facts.link?.isOpen || this.#tasks.waysTo(standing.peer).length > 0;
+    const isHeard = facts.link?.isOpen || waysTo(this.#world, standing.peer).length > 0;
     return {
       standing,
       facts,

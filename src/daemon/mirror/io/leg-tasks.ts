@@ -1,20 +1,16 @@
 /** Performs the tasks of one mirror. It keeps the secret of a link, which the pure core never sees. */
-import type { Command } from '../../../cluster/command.ts';
 import type { MirrorName } from '../../../cluster/mirror.ts';
 import { whyRolledBack } from '../../../cluster/mirror-generation.ts';
 import { assertDefined } from '../../../lib/assert.ts';
 import { HoldfastError } from '../../../lib/error.ts';
-import type { Interconnect, Millis, NodeId } from '../../../lib/ids.ts';
+import type { Interconnect, NodeId } from '../../../lib/ids.ts';
 import type { Daemons } from '../../../linux/network/endpoint.ts';
 import { chooseInterconnect } from '../../../mirror/interconnect-choice.ts';
 import type { PortStep, Task, TaskEnd } from '../../../mirror/leg-state.ts';
 import type { LinkEnd, MirrorPort } from '../../../mirror/port.ts';
 import type { Standing } from '../../../mirror/situation.ts';
 import { daemonsOn } from '../../questions/encryption.ts';
-import type { MirrorWorld } from './mirror-world.ts';
-
-/** A commit that is still open then is planned anew. */
-const COMMIT_WITHIN_MS: Millis = 1_000;
+import { commit, type MirrorWorld, waysTo } from './mirror-world.ts';
 
 type TaskWithResult = 'check-leg' | 'ask' | 'mark' | 'checkpoint' | 'write-generation' | 'compare';
 
@@ -39,15 +35,6 @@ export class LegTasks {
     this.#world = world;
     this.#name = name;
     this.#port = port;
-  }
-
-  /** The interconnects on which this daemon and the peer's hear each other. */
-  waysTo(peer: NodeId): readonly Interconnect[] {
-    const { node, clock } = this.#world;
-    const links = node.detection.view(clock.now(), []).nodes[peer]?.links ?? {};
-    return Object.keys(links).filter(
-      (over) => links[over]?.state === 'alive' && links[over].hearsUs,
-    );
   }
 
   /** A machine that is gone loses all packets too, which says nothing about an interconnect. */
@@ -114,7 +101,7 @@ export class LegTasks {
     const leg = { ...this.#name, node: this.#world.node.config.node };
     switch (task.kind) {
       case 'commit-alone':
-        return this.#commit({
+        return commit(this.#world, {
           ...task,
           ...leg,
           kind: 'mirror-alone',
@@ -124,7 +111,7 @@ export class LegTasks {
         const { pairing, era, generation } = task;
         const over = this.request?.over;
         const joined = { ...leg, legId: legOf(standing).label.leg, pairing, era };
-        return this.#commit({
+        return commit(this.#world, {
           kind: 'mirror-join',
           ...joined,
           ...(generation && { generation }),
@@ -133,15 +120,15 @@ export class LegTasks {
         });
       }
       case 'commit-copy':
-        return this.#commit({ ...task, ...leg, kind: 'mirror-copy' });
+        return commit(this.#world, { ...task, ...leg, kind: 'mirror-copy' });
       case 'commit-generation':
-        return this.#commit({ ...task, ...leg, kind: 'mirror-generation' });
+        return commit(this.#world, { ...task, ...leg, kind: 'mirror-generation' });
       case 'commit-checkpoint':
-        return this.#commit({ ...task, ...leg, kind: 'mirror-checkpoint' });
+        return commit(this.#world, { ...task, ...leg, kind: 'mirror-checkpoint' });
       case 'commit-synced':
-        return this.#commit({ ...task, ...leg, kind: 'mirror-synced' });
+        return commit(this.#world, { ...task, ...leg, kind: 'mirror-synced' });
       case 'commit-forget':
-        return this.#commit({ ...task, ...leg, kind: 'mirror-forget' });
+        return commit(this.#world, { ...task, ...leg, kind: 'mirror-forget' });
       case 'up':
         return port.up(legOf(standing).device, legOf(standing).label, task);
       case 'export':
@@ -158,12 +145,6 @@ export class LegTasks {
     }
   }
 
-  async #commit(command: Command): Promise<void> {
-    const outcome = await this.#world.submit(command, COMMIT_WITHIN_MS);
-    if (outcome === null) throw new HoldfastError('NO_QUORUM', { detail: `for ${command.kind}` });
-    if (!outcome.ok) throw new HoldfastError(outcome.code, { detail: outcome.detail });
-  }
-
   async #connect(pairing: number): Promise<void> {
     this.#suspect = this.#over;
     await this.#port.connect(pairing, assertDefined(this.#offered, 'an offer'));
@@ -172,7 +153,7 @@ export class LegTasks {
 
   async #ask({ peer, interconnect: preferred, encrypts }: Standing): Promise<number> {
     const over = chooseInterconnect({
-      heard: this.waysTo(peer),
+      heard: waysTo(this.#world, peer),
       preferred,
       suspect: this.#suspect,
     });

@@ -1,5 +1,6 @@
 /**
- * Runs each mirror that has a leg on this node, and answers the questions about it. Reference: src/mirror/README.md.
+ * Runs each mirror that has a leg on this node, and answers the questions about it. The replicated databases go through
+ * the same phases. Reference: src/mirror/README.md.
  *
  * A new daemon may hold an older log than its predecessor has acted on. So nothing changes until a majority has
  * confirmed the log once. Until then, the kernel goes on as it is.
@@ -21,6 +22,8 @@ import type { Question, Reply } from '../../../mesh/question.ts';
 import { refusalOfLabel } from '../../../mirror/labelling.ts';
 import { mayHoldRequests } from '../../../mirror/release.ts';
 import type { OfKind } from '../../events.ts';
+import { LocalReplicas } from '../../replica/io/local-replicas.ts';
+import type { Phase, ReplicaWorld } from '../../replica/io/replica-world.ts';
 import { LegRunner } from './leg-runner.ts';
 import { type MirrorWorld, problemOf } from './mirror-world.ts';
 
@@ -33,35 +36,40 @@ export function isAboutMirror(question: Question): question is MirrorQuestion {
 const CONFIRM_WITHIN_MS: Millis = 1_000;
 
 export class LocalMirrors {
+  readonly replicas: LocalReplicas;
   readonly #world: MirrorWorld;
   readonly #runners = new Map<string, LegRunner>();
   #log: 'unconfirmed' | 'confirming' | 'confirmed' = 'unconfirmed';
   #phase: 'running' | 'restarting' | 'ending' | 'stopped' = 'running';
   #left: readonly MirrorName[] | null = null;
+  readonly #runnersPhase = (): Phase =>
+    this.#phase !== 'stopped' && this.#log !== 'confirmed' ? 'waiting' : this.#phase;
 
-  constructor(world: MirrorWorld) {
+  constructor(world: MirrorWorld & ReplicaWorld) {
     this.#world = world;
+    this.replicas = new LocalReplicas(world, this.#runnersPhase);
   }
 
   of(name: MirrorName): LegRunner {
     return this.#runners.getOrInsertComputed(mirrorKey(name), () => {
       const port = this.#world.mirrors?.open(name);
       if (port === undefined) throw new HoldfastError('MIRROR_UNSUPPORTED');
-      const phase = () =>
-        this.#phase !== 'stopped' && this.#log !== 'confirmed' ? 'waiting' : this.#phase;
       const isLeft = this.#leftMirrors().some((held) => mirrorKey(held) === mirrorKey(name));
-      return new LegRunner(this.#world, { name, port, isLeft, phase });
+      return new LegRunner(this.#world, { name, port, isLeft, phase: this.#runnersPhase });
     });
   }
 
   /** The log or a peer has changed. Each runner looks soon, and never within the caller's step. */
   look(): void {
     const { replica, config } = this.#world.node;
-    if (this.#world.mirrors === undefined || this.#phase === 'stopped') return;
+    if (this.#phase === 'stopped') return;
+    this.replicas.look();
     for (const name of this.#leftMirrors()) this.of(name);
-    for (const [key, mirror] of Object.entries(replica.state.mirrors ?? {}))
-      if (legOf(mirror, config.node) !== null) this.of(mirrorNameOf(key));
-    if (this.#log === 'unconfirmed' && this.#runners.size > 0)
+    for (const [key, mirror] of Object.entries(
+      (this.#world.mirrors && replica.state.mirrors) ?? {},
+    ))
+      if (!mirror.isReplicated && legOf(mirror, config.node) !== null) this.of(mirrorNameOf(key));
+    if (this.#log === 'unconfirmed' && (this.#runners.size > 0 || !this.replicas.isEmpty))
       this.#confirm().catch(this.#world.crash);
     for (const runner of this.#runners.values()) runner.lookSoon();
   }
@@ -98,18 +106,19 @@ export class LocalMirrors {
 
   get haveEnded(): boolean {
     if (this.#phase === 'restarting') return true;
-    return (
-      this.#log !== 'confirmed' || [...this.#runners.values()].every((runner) => runner.hasEnded)
-    );
+    if (this.#log !== 'confirmed') return true;
+    return this.#runners.values().every((runner) => runner.hasEnded) && this.replicas.haveEnded;
   }
 
   stop(): void {
     this.#phase = 'stopped';
     for (const runner of this.#runners.values()) runner.stop();
+    this.replicas.stop();
   }
 
   reports(): readonly MirrorReport[] {
-    return [...this.#runners.values()].flatMap((runner) => runner.report() ?? []);
+    const ofDisks = [...this.#runners.values()].flatMap((runner) => runner.report() ?? []);
+    return [...ofDisks, ...this.replicas.reports()];
   }
 
   async answer(question: MirrorQuestion): Promise<Reply> {

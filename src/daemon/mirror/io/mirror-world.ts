@@ -2,7 +2,7 @@
 import type { Applied } from '../../../cluster/apply/apply.ts';
 import type { Command } from '../../../cluster/command.ts';
 import { HoldfastError } from '../../../lib/error.ts';
-import type { Millis, NodeId } from '../../../lib/ids.ts';
+import type { Interconnect, Millis, NodeId } from '../../../lib/ids.ts';
 import type { Question, Reply } from '../../../mesh/question.ts';
 import type { MirrorProblem } from '../../../mirror/leg-state.ts';
 import type { Context } from '../../context.ts';
@@ -21,6 +21,25 @@ export type MirrorWorld = Pick<World, 'clock' | 'logger' | 'secret' | 'mirrors' 
   ) => Promise<OfKind<Reply, Q['kind']>>;
   readonly tryEncryption: Encryption['tryWith'];
 };
+
+/** A commit that is still open then is planned anew. */
+const COMMIT_WITHIN_MS: Millis = 1_000;
+
+/** @throws HoldfastError NO_QUORUM, after which the entry may still be committed; the log's refusal */
+export async function commit(world: Pick<MirrorWorld, 'submit'>, command: Command): Promise<void> {
+  const outcome = await world.submit(command, COMMIT_WITHIN_MS);
+  if (outcome === null) throw new HoldfastError('NO_QUORUM', { detail: `for ${command.kind}` });
+  if (!outcome.ok) throw new HoldfastError(outcome.code, { detail: outcome.detail });
+}
+
+/** The interconnects on which this daemon and the peer's hear each other. */
+export function waysTo(
+  { node, clock }: Pick<MirrorWorld, 'node' | 'clock'>,
+  peer: NodeId,
+): readonly Interconnect[] {
+  const links = node.detection.view(clock.now(), []).nodes[peer]?.links ?? {};
+  return Object.keys(links).filter((over) => links[over]?.state === 'alive' && links[over].hearsUs);
+}
 
 /** @throws what it is given, unless that is an operating error */
 export function problemOf(error: unknown): MirrorProblem {

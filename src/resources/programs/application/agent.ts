@@ -58,6 +58,8 @@ export type Command = (argv: readonly string[]) => Promise<string | null>;
 export type OwnLogic = {
   /** Resolves with more arguments for `command`. */
   readonly setUp?: (command: Command, signal: AbortSignal) => Promise<readonly string[]>;
+  /** Follows `setUp`. True: it has given the run a program that was running already, so none is launched. */
+  readonly inherit?: (run: ApplicationRun, signal: AbortSignal) => Promise<boolean>;
   readonly probe?: Probe;
   /** Asks whether the main process is ready, at no cost to it. Null: only `probe` can tell. */
   readonly quickProbe?: ((pid: number) => Promise<Outcome | null>) | undefined;
@@ -418,7 +420,10 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
       clock: this.#options.clock,
       action,
       allowNonlocalBind,
-      launch: () => run.supervise([...command, ...(options ?? [])], signal),
+      async launch() {
+        if (await action.inherit?.(run, signal)) return;
+        await run.supervise([...command, ...(options ?? [])], signal);
+      },
       isAlive: () => run.isAlive(),
     });
     return null;

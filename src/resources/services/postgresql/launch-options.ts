@@ -42,10 +42,12 @@ export async function forbidOwnRestart(site: Site, setup: Setup): Promise<void> 
 
 /**
  * The user's `synchronous_commit`, but at least `local`. A fixed `on` would weaken `remote_apply`, and would make
- * commits wait for a standby that a user of `local` no longer has.
+ * commits wait for a standby that a user of `local` no longer has. A replicated database needs at least `on`.
  */
 async function durableCommits(site: Site, setup: Setup): Promise<readonly string[]> {
   const level = await settingOf('synchronous_commit', site, setup);
+  if (site.copied !== undefined)
+    return [`--synchronous-commit=${level === 'remote_apply' ? level : 'on'}`];
   return [`--synchronous-commit=${level === 'off' ? 'local' : level}`];
 }
 

@@ -29,14 +29,23 @@ export async function removeStaleLocks(site: Site, setup: Setup): Promise<void> 
     if (await setup.metadata(socketLockOf(site))) await setup.run('rm', '-f', socketLockOf(site));
     return;
   }
+  if ((await holderOfLock(site, setup)) === null)
+    await setup.run('rm', '-f', lock, socketLockOf(site));
+}
+
+/** The process id of the server that runs on the data. Null: there is none. */
+export async function holderOfLock(site: Site, setup: Setup): Promise<number | null> {
+  const { directory } = site;
+  const lock = `${directory}/postmaster.pid`;
+  const file = await setup.metadata(lock);
   // A server for a single user writes its number with a minus.
   const pid = Math.abs(Number(await setup.read('head', '-n1', lock)));
   const isHeld =
-    statusOf(pid, 'Uid') === file.uid &&
+    statusOf(pid, 'Uid') === file?.uid &&
     (hasCreatedSharedMemory(pid) || (await runsPostgres(pid, site))) &&
     // Only root can look into every process.
     (await setup.asRoot.succeeds('test', directory, '-ef', `/proc/${pid}/cwd`));
-  if (!isHeld) await setup.run('rm', '-f', lock, socketLockOf(site));
+  return isHeld ? pid : null;
 }
 
 /** Each server does so a moment after it has taken the lock, wherever it is installed. Column 5 is the creator. */

@@ -15,6 +15,8 @@ import { loginFiles, places, watchedPaths } from './places.ts';
 import { probe, readiness } from './probe.ts';
 import { psql } from './psql.ts';
 import { replacing } from './replacing.ts';
+import { PostgresqlLeg } from './replication/leg.ts';
+import { FIRST_VERSION, ROLE, unsupported } from './replication/names.ts';
 import { rememberSettings } from './settings.ts';
 import { endWaits, reportInterrupted } from './shutdown.ts';
 import { noteNewData, sortGuard } from './sort-guard.ts';
@@ -25,6 +27,9 @@ import { dataVersion, identify, programDirectories, programsOf, servers } from '
 const DURABLE = ['--fsync=on', '--full-page-writes=on'];
 const PENDING_LOG = `select pg_wal_lsn_diff(pg_current_wal_lsn(), redo_lsn)
   from pg_control_checkpoint() where not pg_is_in_recovery()`;
+/** A failover replays only what the standby has not replayed yet. */
+const PENDING_ON_STANDBY = `select coalesce((select pg_wal_lsn_diff(pg_current_wal_lsn(), replay_lsn)
+  from pg_stat_replication where usename = '${ROLE}' and sync_state = 'sync'), (${PENDING_LOG}))`;
 /** A line that only cannot match, such as hostssl without TLS, also has an error. But it keeps its type. */
 const FAULTY_LOGIN = `select format('pg_hba.conf, line %s: %s', line_number, error) from pg_hba_file_rules
   where type is null`;
@@ -117,6 +122,8 @@ export const service: Service = {
       // These changes need not freeze with the lease, and a command in the cgroup takes longer.
       setup.asRoot.output('install', '-d', '-o', site.account.name, site.run),
     ]);
+    if (site.copied !== undefined && Number(version) < FIRST_VERSION)
+      throw unsupported(`the data are of version ${version}, and a standby needs ${FIRST_VERSION}`);
     // The link outlives a restart of the daemon. No name of a resource has a plus.
     await setup.asRoot.output('ln', '-sfT', programsOf(site, version), `${site.run}+bin`);
   },
@@ -145,9 +152,10 @@ export const service: Service = {
   endWaits,
   warmCache,
   reload: async () => 'SIGHUP',
-  pendingLogQuery: async (site) => psql(site, PENDING_LOG),
+  pendingLogQuery: async (site) => psql(site, site.copied ? PENDING_ON_STANDBY : PENDING_LOG),
   flush: (site, setup) => setup.run(...psql(site, 'checkpoint')),
 
+  openLeg: (tools) => new PostgresqlLeg(tools),
   readiness,
   probe,
 };

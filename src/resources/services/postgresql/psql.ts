@@ -12,10 +12,19 @@ const SETTINGS = [
 ];
 const OPTIONS = `options='${SETTINGS.map((setting) => `-c ${setting}`).join(' ')}'`;
 
-export function psql({ run, port }: Site, sql: string, database = 'postgres'): readonly string[] {
+export function psql(site: Site, sql: string, database = 'postgres'): readonly string[] {
+  return [...connectTo(site, database), '-c', sql];
+}
+
+/** It reads the statements from its input, prints only their rows, and ends at the first error. */
+export function psqlOnInput(site: Site): readonly string[] {
+  return [...connectTo(site, 'postgres'), '-q', '--set=ON_ERROR_STOP=1'];
+}
+
+function connectTo({ run, port }: Site, database: string): readonly string[] {
   // The owner of a database chooses its name.
   const connection = `dbname='${database.replace(/['\\]/g, '\\$&')}' ${OPTIONS}`;
-  return [`${run}+bin/psql`, '-XAtw', '-h', run, `-p${port}`, '-d', connection, '-c', sql];
+  return [`${run}+bin/psql`, '-XAtw', '-h', run, `-p${port}`, '-d', connection];
 }
 
 const rowsSchema = z.array(z.tuple([z.string(), z.string(), z.string()]));

@@ -10,6 +10,7 @@ import { overridden } from '../remarks.ts';
 import type { Setup } from '../setup.ts';
 import { collationOf, defaultCollations, OTHER_COLLATIONS } from './collations.ts';
 import { itemsOf, psql, type Row, rowsIn, selectJson } from './psql.ts';
+import { ONLY_IN_RECOVERY } from './replication/standby-options.ts';
 
 /** The values that the next start would get. */
 export const NEXT_SETTINGS = `select name, coalesce(
@@ -94,7 +95,8 @@ function needsIn([kind, name, of]: Row): readonly Need[] {
 }
 
 export async function overrides(site: Site, setup: Setup): Promise<readonly string[]> {
-  const rows = (await rowsOf(OVERRIDDEN, site, setup)) ?? [];
+  const all = (await rowsOf(OVERRIDDEN, site, setup)) ?? [];
+  const rows = all.filter(([name]) => !ONLY_IN_RECOVERY.includes(name));
   const enforced = Object.fromEntries(rows.map(([name, value]) => [name, value]));
   return overridden(enforced, (setting) => rows.find(([name]) => name === setting)?.[2]);
 }

@@ -22,7 +22,7 @@ const legs = parsed(
   { type: ['object', 'array'] },
 );
 
-const command = words.refine(
+export const beforeCopy = words.refine(
   ([program]) => program?.startsWith('/'),
   'expected an absolute path as the first word',
 );
@@ -36,7 +36,7 @@ export const manifest: Manifest = {
     legs,
     interconnect: name.optional(),
     encrypt: z.boolean().optional(),
-    'before-copy': command.optional(),
+    'before-copy': beforeCopy.optional(),
   }),
   timeouts: seconds({ start: 15, stop: 5, interval: 2, monitor: 4 }),
   descriptions: {

@@ -1,0 +1,53 @@
+/** What the database's agent learns from the committed state about one replicated database. */
+import { databaseOn, isReplicated, legDevices, type MirrorName } from '../../../cluster/mirror.ts';
+import { policyOf } from '../../../cluster/policy.ts';
+import { groupOf, inMaintenance } from '../../../cluster/queries.ts';
+import { splitEndpoint } from '../../../linux/network/endpoint.ts';
+import { ranking } from '../../../planner/placement.ts';
+import { maxPreflightAgeMs } from '../../../planner/planner-input.ts';
+import type { ReplicaSubject } from '../../../resources/agent.ts';
+import { contextOf } from '../../owner/group-context.ts';
+import type { ReplicaWorld } from './replica-world.ts';
+
+/** Null: the group no longer has this resource, or no database on it. */
+export function subjectOf(world: ReplicaWorld, name: MirrorName): ReplicaSubject | null {
+  const { node } = world;
+  const group = groupOf(node.replica.state, name.group);
+  if (group === null) return null;
+  const context = contextOf(node, group);
+  const storage = context.resources.find(
+    (each) => each.name === name.resource && isReplicated(each),
+  );
+  const definition = storage && databaseOn(storage, context.resources);
+  if (storage === undefined || definition === undefined) return null;
+  const hostsOf = (leg: string) => {
+    const { addresses = {} } = node.members.all.find((member) => member.node === leg) ?? {};
+    return Object.values(addresses).flatMap((address) => splitEndpoint(address)?.host ?? []);
+  };
+  return {
+    definition,
+    context: { ...context, dataRecords: world.dataRecords(context) },
+    ownHosts: [...new Set(hostsOf(node.config.node))].toSorted(),
+    legHosts: [...new Set(legDevices(storage).keys().flatMap(hostsOf))].toSorted(),
+  };
+}
+
+/**
+ * Whether the leader would give the group to the other leg at once. After an earlier failure, or under a limit of
+ * failovers, it might back off or keep the group down, and a restart in place is better then.
+ */
+export function mayFailOver({ node, clock }: ReplicaWorld, name: MirrorName): boolean {
+  const { state } = node.replica;
+  const group = groupOf(state, name.group);
+  if (group === null || group.failures.length > 0 || inMaintenance(state, group)) return false;
+  const { failovers, with: beside } = policyOf(group.definition);
+  if ((failovers.count ?? Infinity) < 2 || beside.length > 0) return false;
+  const view = node.detection.view(clock.now(), []);
+  const candidates = ranking({
+    state,
+    view,
+    group,
+    maxPreflightAgeMs: maxPreflightAgeMs(node.config),
+  });
+  return candidates.some((each) => each.eligible && each.node !== node.config.node);
+}

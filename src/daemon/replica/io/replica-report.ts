@@ -1,0 +1,37 @@
+/** Tells operators what the log does not know about one leg: its lag, how far a copy has come, or why none runs. */
+import type { MirrorName } from '../../../cluster/mirror.ts';
+import { LONGEST_REPORT_DETAIL, type MirrorReport } from '../../../detector/mirror-report.ts';
+import type { Millis } from '../../../lib/ids.ts';
+import { beginningOf } from '../../../lib/shortened.ts';
+import type { CopyProgress } from '../../../replica/port.ts';
+import { liveStream } from '../../../replica/primary-rules.ts';
+import type { Problem, Situation } from '../../../replica/situation.ts';
+
+type Known = {
+  readonly copy: (CopyProgress & { readonly sinceMs: Millis }) | null;
+  readonly problem: Problem | null;
+};
+
+/** Null: there is nothing to say. */
+export function reportOf(
+  name: MirrorName,
+  { standing, server, now }: Situation,
+  { copy, problem }: Known,
+): MirrorReport | null {
+  const sample = server.kind === 'primary' ? server.sample : null;
+  const stream = liveStream(standing, sample);
+  if (stream === null && copy === null && problem === null) return null;
+  const detail = beginningOf(problem?.detail ?? '', LONGEST_REPORT_DETAIL);
+  return {
+    ...name,
+    ...(sample && stream && { lagBytes: Math.max(0, sample.position - stream.replayed) }),
+    ...(copy && { copy: withTimeLeft(copy, now) }),
+    ...(problem && { problem: { code: problem.code, detail } }),
+  };
+}
+
+function withTimeLeft({ doneBytes, totalBytes, sinceMs }: NonNullable<Known['copy']>, now: Millis) {
+  const leftBytes = Math.max(0, totalBytes - doneBytes);
+  const leftMs = doneBytes === 0 ? null : (Math.max(0, now - sinceMs) * leftBytes) / doneBytes;
+  return { doneBytes, totalBytes: doneBytes + leftBytes, leftMs };
+}

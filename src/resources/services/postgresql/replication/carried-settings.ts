@@ -1,0 +1,155 @@
+/**
+ * Carries the owner's settings to the standby, because they are not in the WAL. A file counts as a setting if it lies at
+ * the top of the data directory, if its name ends in `.conf`, or if a setting names it. It must lie in the directory of
+ * the `replicated` resource, so a node's own keys and includes belong outside.
+ *
+ * The server's user reads and writes each file.
+ */
+import { hash } from 'node:crypto';
+import { dirname, relative, resolve } from 'node:path';
+import { isEqual } from '../../../../lib/equal.ts';
+import { stat } from '../../../../linux/files.ts';
+import { isWithin } from '../../../../linux/mounts.ts';
+import { MOST_SETTINGS_BYTES, type Settings } from '../../../../replica/exchange.ts';
+import type { LegPlace } from '../../legs.ts';
+import { DRAFT, WRITE_WHOLE } from '../../setup.ts';
+import { MEMO } from '../settings.ts';
+import { allIncludes, readSettingsFiles } from '../settings-files.ts';
+import { programOf } from './control-file.ts';
+import { COPYING, causeIn, GENERATION, LABEL, stepFailure, UNARCHIVED } from './names.ts';
+
+/** These describe one leg or one server, or are its output. */
+const OF_ONE_LEG = [
+  'PG_VERSION',
+  'postmaster.*',
+  'backup_label*',
+  'backup_manifest',
+  'tablespace_map*',
+  'current_logfiles*',
+  'promote',
+  'logrotate',
+  '*.signal',
+  '*.tmp',
+  '*.log',
+  '*.interrupted',
+  '.*',
+  `*${DRAFT}`,
+  LABEL,
+  COPYING,
+  GENERATION,
+  UNARCHIVED,
+  MEMO,
+];
+/** A larger file is a dump or a log. */
+const LARGEST_FILE = '-512k';
+const IS_SETTING = `-xtype f -readable ${OF_ONE_LEG.map((name) => `! -name '${name}'`).join(' ')} -size ${LARGEST_FILE}`;
+/** In the data directory $0. The arguments are the paths that settings name. */
+const LIST = `find "$0/" -mindepth 1 -maxdepth 1 ${IS_SETTING} -print0 &&
+find "$0/" -mindepth 1 -maxdepth 3 -type d '(' -name base -o -name global -o -name 'pg_*' ! -name '*.d' -o ! -readable ')' \\
+  -prune -o -name '*.conf' ${IS_SETTING} -print0 || exit
+for path; do [ ! -f "$path" ] || find "$path" ${IS_SETTING} -print0; done`;
+const PRINT = `for path; do stat -Lc%a "$path" && base64 -w0 "$path" && echo . || exit; done`;
+const WRITE = `${WRITE_WHOLE}; mkdir -p "$(dirname "$0")" && base64 -d > "$0.tmp" && write_whole "$0" "$1" < "$0.tmp"
+status=$?; rm -f "$0.tmp"; exit $status`;
+
+type Reading = {
+  readonly settings: Settings;
+  /** If none of these has changed, the settings have not. */
+  readonly watched: readonly string[];
+  readonly fingerprint: string;
+};
+
+export class CarriedSettings {
+  #read: (Reading & { readonly fault: string | null }) | null = null;
+  #applied: (Reading & { readonly digest: string }) | null = null;
+
+  /** On the owner. `fault`: a server would not start with these settings, so the standby should keep its own. */
+  async read(place: LegPlace): Promise<{ settings: Settings; fault: string | null }> {
+    if (this.#read !== null && (await isUnchanged(this.#read))) return this.#read;
+    const reading = await readFiles(place);
+    const parse = [programOf(place, 'postgres'), '-C', 'port', '-D', place.site.directory];
+    const { status, stderr } = await place.setup.ask(...parse);
+    this.#read = { ...reading, fault: status === 0 ? null : causeIn(stderr) };
+    return this.#read;
+  }
+
+  /** On the standby: the digest of the owner's settings that it has. Null: it has others, or does not know. */
+  async digest(place: LegPlace): Promise<string | null> {
+    const applied = this.#applied;
+    if (applied === null || (await isUnchanged(applied))) return applied?.digest ?? null;
+    const now = await readFiles(place);
+    this.#applied = now.settings.digest === applied.settings.digest ? { ...applied, ...now } : null;
+    return this.#applied?.digest ?? null;
+  }
+
+  /** On the standby. `finish` may change the files once more. */
+  async apply(place: LegPlace, wanted: Settings, finish: () => Promise<void>): Promise<void> {
+    const { site, setup } = place;
+    this.#applied = null;
+    const { files: own } = (await readFiles(place)).settings;
+    for (const file of wanted.files) {
+      const path = resolve(site.copied, file.path);
+      if (!isWithin(path, site.copied)) throw stepFailure(`${path} lies outside ${site.copied}`);
+      if (own.some((each) => isEqual(textOf(each), textOf(file)))) continue;
+      const content = file.content.toBase64();
+      const mode = (file.mode & 0o777).toString(8);
+      const { status, stderr } = await setup.askWith(
+        content,
+        'sh',
+        '-c',
+        `umask 077; ${WRITE}`,
+        path,
+        mode,
+      );
+      if (status !== 0) throw stepFailure(`${path} cannot be written: ${causeIn(stderr)}`);
+    }
+    const removed = own.filter(({ path }) => !wanted.files.some((file) => file.path === path));
+    if (removed.length > 0)
+      await setup.run('rm', '-f', '--', ...removed.map(({ path }) => resolve(site.copied, path)));
+    await finish();
+    this.#applied = { ...(await readFiles(place)), digest: wanted.digest };
+  }
+}
+
+const textOf = ({ path, mode, content }: Settings['files'][number]) => [
+  path,
+  mode,
+  content.toBase64(),
+];
+
+async function readFiles(place: LegPlace): Promise<Reading> {
+  const { site, setup } = place;
+  const parsed = await readSettingsFiles(site, setup);
+  const values = parsed.lines.flatMap(({ text }) => /^[^#']*'([^']+)'/.exec(text)?.[1] ?? []);
+  const inside = (paths: readonly string[]) =>
+    [...new Set(paths.map((path) => resolve(site.directory, path)))]
+      .filter((path) => isWithin(path, site.copied))
+      .toSorted();
+  const named = inside([...parsed.lines.map(({ file }) => file), ...values]);
+  const paths = inside(await setup.list('sh', '-c', LIST, site.directory, ...named));
+  const includes = allIncludes(parsed).map(({ path }) => path);
+  const watched = inside([site.directory, ...paths, ...paths.map(dirname), ...includes]);
+  // It comes before the contents, so a change in between is noticed next time.
+  const fingerprint = await fingerprintOf(watched);
+  const lines = (await setup.output('sh', '-c', PRINT, 'sh', ...paths)).split('\n');
+  const files = paths.map((path, at) => ({
+    path: relative(site.copied, path),
+    mode: Number.parseInt(lines[2 * at] ?? '', 8),
+    content: Uint8Array.fromBase64(lines[2 * at + 1]?.slice(0, -1) ?? ''),
+  }));
+  if (files.reduce((sum, { content }) => sum + content.length, 0) > MOST_SETTINGS_BYTES)
+    throw stepFailure(
+      `the small files in ${site.directory} exceed 2 MiB; move those that are no settings`,
+    );
+  const digest = hash('sha256', JSON.stringify(files.map(textOf)));
+  return { settings: { digest, files }, watched, fingerprint };
+}
+
+async function isUnchanged({ watched, fingerprint }: Reading): Promise<boolean> {
+  return fingerprint === (await fingerprintOf(watched));
+}
+
+async function fingerprintOf(paths: readonly string[]): Promise<string> {
+  const found = await Promise.all(paths.map((path) => stat(path).catch(() => null)));
+  return found.map((file) => `${file?.ino} ${file?.size} ${file?.ctimeMs}`).join();
+}

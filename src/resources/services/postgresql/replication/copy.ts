@@ -1,0 +1,178 @@
+/**
+ * Makes the data of a leg fit for a standby of the owner. Data of an earlier standby only lack WAL. Those of an earlier
+ * primary may have commits that were never acknowledged, so they are rewound. All others are copied in full.
+ *
+ * Reference: the PostgreSQL manual, pg_rewind and pg_basebackup.
+ */
+import { dirname } from 'node:path';
+import { HoldfastError, hasCode } from '../../../../lib/error.ts';
+import { exposedPart, makeDirectory } from '../../../../linux/host/trusted-path.ts';
+import { isWithin } from '../../../../linux/mounts.ts';
+import type { LegReading } from '../../../../replica/exchange.ts';
+import type { Following } from '../../../../replica/port.ts';
+import type { ApplicationRun } from '../../../programs/application-run.ts';
+import type { LegPlace } from '../../legs.ts';
+import { WRITE_WHOLE } from '../../setup.ts';
+import { programOf, readControl } from './control-file.ts';
+import { readLeg, setCopying, writeGeneration } from './leg-files.ts';
+import { causeIn, ROLE, SLOT, stepFailure } from './names.ts';
+
+export type Copy = Following & {
+  readonly place: LegPlace;
+  /** Its commands get the password. A later daemon finds them in its cgroup. */
+  readonly run: ApplicationRun;
+  readonly signal: AbortSignal;
+};
+
+export type CopyKind = 'none' | 'rewind' | 'full';
+
+/** A copy may take days. The end of its pairing interrupts it. */
+const NO_LIMIT_MS = 2 ** 31 - 1;
+const LOOK_EVERY_MS = 1_000;
+const OUTPUT_BYTES = 4_096;
+/** Both programs print this once a second. */
+const PROGRESS = /(\d+)\/(\d+) kB/g;
+/** The checkpoint at its end must remove no WAL, because the rewind reads that back to the fork. */
+const RECOVERY = [
+  '--wal-keep-size=1TB',
+  '--wal-log-hints=on',
+  '--fsync=on',
+  '--recovery-init-sync-method=syncfs',
+  '--recovery-prefetch=off',
+  '--log-destination=stderr',
+];
+/** Prints where the links of the data directory $0 lead. */
+const LINKED = `for link in "$0/pg_wal" "$0"/pg_tblspc/*; do [ ! -L "$link" ] || realpath -mz "$link"; done`;
+/** The slots of an earlier primary would keep WAL for ever, and would collide with the copies of the owner's. */
+const FINISH = `${WRITE_WHOLE}; cd "$0" && rm -rf recovery.signal pg_replslot/* && write_whole standby.signal 600 < /dev/null`;
+
+/** The login is bound to the TLS channel, so the certificate needs no authority. */
+export function connectionOf({ host, place }: Pick<Copy, 'host' | 'place'>, name: string): string {
+  const login = `user=${ROLE} dbname=postgres sslmode=require channel_binding=require gssencmode=disable`;
+  // A file root.crt in the user's home would otherwise have to sign the certificate.
+  const trust = 'sslrootcert=/dev/null/none';
+  const patience = 'connect_timeout=5 keepalives_idle=5 keepalives_interval=2 keepalives_count=5';
+  return `host=${host} port=${place.site.port} ${login} ${trust} ${patience} application_name=${name}`;
+}
+
+/** @throws HoldfastError REPLICA_STEP_FAILED with the cause, if the owner does not let this node in */
+export function tryLogin(copy: Copy): Promise<void> {
+  return perform(copy, 'psql', ['-XAtwq', '-d', connectionOf(copy, 'holdfast_trial'), '-c', '']);
+}
+
+/** Resolves with what it has done. No server may run on the data. */
+export async function copyData(copy: Copy): Promise<CopyKind> {
+  const { place, lineage, invitation } = copy;
+  const reading = await readLeg(place);
+  let kind = kindOfCopy(reading, copy);
+  if (kind !== 'none') await setCopying(place, true);
+  if (kind === 'rewind' && !(await rewind(copy))) kind = 'full';
+  if (kind === 'full') await copyInFull(copy);
+  await place.setup.run('sh', '-c', FINISH, place.site.directory);
+  if (kind === 'none') return kind;
+  // The copy has brought the owner's generation, which these data have not reached.
+  const first = { lineage, pairing: 0, count: 0 };
+  await writeGeneration(place, first, { identifier: invitation.identifier, checkpoint: 0 });
+  await setCopying(place, false);
+  return kind;
+}
+
+/** @throws HoldfastError REPLICA_DIRECTORY_HAS_DATA */
+function kindOfCopy(
+  { holds, generation, identifier }: Omit<LegReading, 'isRunning'>,
+  { lineage, invitation, place }: Copy,
+): CopyKind {
+  const isSameDatabase = identifier === invitation.identifier;
+  if (isSameDatabase && generation?.lineage === lineage)
+    return holds === 'standby' ? 'none' : 'rewind';
+  // After a major upgrade, the old leg has another identifier.
+  if (holds === 'nothing' || holds === 'half-copy' || isSameDatabase || generation !== null)
+    return 'full';
+  const what = holds === 'other' ? 'files, but no database' : 'another database';
+  throw new HoldfastError('REPLICA_DIRECTORY_HAS_DATA', {
+    detail: `${place.site.directory} holds ${what}`,
+  });
+}
+
+/** False if it has failed. The log of the database has the cause. */
+async function rewind(copy: Copy): Promise<boolean> {
+  const { directory } = copy.place.site;
+  const source = `--source-server=${connectionOf(copy, 'holdfast_copy')}`;
+  try {
+    await copy.place.setup.run('rm', '-f', `${directory}/recovery.signal`);
+    if (!(await readControl(copy.place))?.isShutDown)
+      await perform(copy, 'postgres', ['--single', '-D', directory, ...RECOVERY, 'template1']);
+    await perform(copy, 'pg_rewind', [
+      '--progress',
+      '--no-ensure-shutdown',
+      '-D',
+      directory,
+      source,
+    ]);
+    return true;
+  } catch (error) {
+    if (!hasCode(error, 'REPLICA_STEP_FAILED')) throw error;
+    // If the owner is gone, the rest of this leg may be all that is left of the database.
+    await tryLogin(copy);
+    return false;
+  }
+}
+
+async function copyInFull(copy: Copy): Promise<void> {
+  const { place, invitation, progress } = copy;
+  const { site, setup } = place;
+  progress({ doneBytes: 0, totalBytes: invitation.databaseBytes });
+  const linked = await setup.list('sh', '-c', LINKED, site.directory);
+  const hasWalLink = (await setup.metadata(`${site.directory}/pg_wal`))?.isSymbolicLink();
+  const wal = linked.slice(0, hasWalLink ? 1 : 0).filter((path) => isWithin(path, site.copied));
+  const places = [site.directory, ...wal, ...invitation.tablespaces];
+  for (const path of places) await makeEmpty(place, path);
+  await perform(copy, 'pg_basebackup', [
+    '--progress',
+    '--no-password',
+    '--no-manifest',
+    '--checkpoint=fast',
+    '--wal-method=stream',
+    `--slot=${SLOT}`,
+    `--pgdata=${site.directory}`,
+    ...wal.map((path) => `--waldir=${path}`),
+    `--dbname=${connectionOf(copy, 'holdfast_copy')}`,
+  ]);
+}
+
+/** The directory itself stays, because it may be a mount point. Root creates it only where no other user has a say. */
+async function makeEmpty({ site, setup }: LegPlace, path: string): Promise<void> {
+  if (!isWithin(path, site.copied) || path === site.copied)
+    throw stepFailure(`${path} lies outside ${site.copied}`);
+  if ((await setup.wait(exposedPart(dirname(path)))) !== null) await setup.run('mkdir', '-p', path);
+  else {
+    await setup.wait(makeDirectory(path));
+    await setup.asRoot.giveTo(`${site.account.name}:${site.account.group}`, path);
+  }
+  await setup.run('find', `${path}/`, '-mindepth', '1', '-delete');
+  await setup.run('chmod', 'g-w,o=', path);
+}
+
+async function perform(copy: Copy, name: string, argv: readonly string[]): Promise<void> {
+  const { place, run, signal } = copy;
+  const watch = setInterval(() => void reportProgress(copy), LOOK_EVERY_MS);
+  try {
+    const command = [
+      ...place.setup.prefix,
+      'env',
+      'LC_MESSAGES=C',
+      programOf(place, name),
+      ...argv,
+    ];
+    const { status } = await run.perform(command, NO_LIMIT_MS, { signal });
+    if (status !== 0) throw stepFailure(`${name}: ${causeIn(await run.output(OUTPUT_BYTES))}`);
+  } finally {
+    clearInterval(watch);
+  }
+}
+
+async function reportProgress({ run, progress, signal }: Copy): Promise<void> {
+  const [, done, total] = [...(await run.output(OUTPUT_BYTES)).matchAll(PROGRESS)].at(-1) ?? [];
+  if (total !== undefined && !signal.aborted)
+    progress({ doneBytes: Number(done) * 1024, totalBytes: Number(total) * 1024 });
+}
