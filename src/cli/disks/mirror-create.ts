@@ -2,9 +2,11 @@
  * `holdfast mirror create` has the daemon label the disks, makes the storage stack on the new device, and starts the
  * group. Meanwhile the group is in maintenance up to the mirror, so it does not fail on a device without a file system.
  * That maintenance is also the sign that an interrupted command may go on.
+ *
+ * A `replicated` resource has nothing to format, so its group starts as soon as the directories have their labels.
  */
 import type { ResourceDefinition } from '../../cluster/definition.ts';
-import { isMirror, legDevices, uncreatedMirrors } from '../../cluster/mirror.ts';
+import { hasLegs, isReplicated, legDevices, uncreatedMirrors } from '../../cluster/mirror.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import type { ClusterState, GroupState } from '../../cluster/state.ts';
@@ -76,6 +78,7 @@ export async function createOn(
   if (known === null) throw new HoldfastError('UNKNOWN_GROUP', { group });
   const mirrors = chooseMirrors(data.state, known, resource);
   const names = mirrors.map(({ name }) => name);
+  const disks = mirrors.filter((mirror) => !isReplicated(mirror));
   const missing = uncreatedMirrors(data.state, known.definition);
   const { resources } = resolveGroup(known.definition, node);
   const steps = stepsAbove(names, resources);
@@ -83,11 +86,11 @@ export async function createOn(
   const others = missing.filter((name) => !names.includes(name));
   const local = { ...UNOWNED, group, node, resources };
   const { oneLeg = false } = options;
-  if (oneLeg) checkPlace(machine, node, mirrors);
+  if (oneLeg) checkPlace(machine, node, mirrors, 'to choose the leg of');
   if (formats) {
     if (others.length > 0)
       throw usage(`${group} also needs ${others.join(', ')}; name no mirror, to create them all`);
-    checkPlace(machine, node, mirrors);
+    checkPlace(machine, node, disks, 'to format');
     await interruptible((signal) => machine.makerFor({ ...local, signal }).check(steps));
   }
   const body = {
@@ -104,7 +107,7 @@ export async function createOn(
     await awaitResult(context, { ...options, wait: true }, groupStarts(group), 0);
   if (steps.length > 0 && !formats) {
     const { owner } = await groupStatusOf(context, group);
-    const devices = names.map((name) => `/dev/mapper/${ownMapName(group, name)}`).join(' and ');
+    const devices = disks.map(({ name }) => `/dev/mapper/${ownMapName(group, name)}`).join(' and ');
     return printResult(context, result, [
       `${group} is in maintenance, and nothing is formatted`,
       `next: format ${devices} on ${owner}, and run \`holdfast start ${group}\``,
@@ -114,7 +117,7 @@ export async function createOn(
     const { owner } = await groupStatusOf(context, group);
     if (owner !== node) throw usage(`${group} is up on ${owner}; repeat the command there`);
     result.uuids = await interruptible(async (signal) => {
-      for (const mirror of mirrors) {
+      for (const mirror of disks) {
         const device = await machine.deviceOf(mirror, { ...local, signal });
         checkEmpty(known, device, await machine.contentOf(device, signal), options);
       }
@@ -140,13 +143,16 @@ function secondLegText(group: string, own: NodeId, mirrors: readonly ResourceDef
     .flatMap((mirror) => [...legDevices(mirror).keys()])
     .find((node) => node !== own);
   const command = `holdfast mirror replace ${group} ${other}`;
-  return `${group} has no redundancy; when the disk of ${other} is empty, run \`${command}\``;
+  const when = mirrors.every(isReplicated)
+    ? `the data on ${other} may be overwritten`
+    : `the disk of ${other} is empty`;
+  return `${group} has no redundancy; when ${when}, run \`${command}\``;
 }
 
 /** The mirrors that are not created yet. While the group is in maintenance up to a mirror, the others too. */
 function chooseMirrors(state: ClusterState, known: GroupState, resource: string | undefined) {
   const { group, resources } = known.definition;
-  const all = resources.filter(isMirror);
+  const all = resources.filter(hasLegs);
   const named = all.filter(({ name }) => name === (resource ?? name));
   if (named.length === 0) {
     const detail = `${group} has no mirror ${resource ?? ''}`.trim();
@@ -172,11 +178,16 @@ function stepsAbove(mirrors: readonly string[], resources: readonly ResourceDefi
 
 const isNamed = (name: string) => (resource: ResourceDefinition) => resource.name === name;
 
-function checkPlace(machine: Formatting, node: NodeId, mirrors: readonly ResourceDefinition[]) {
+function checkPlace(
+  machine: Formatting,
+  node: NodeId,
+  mirrors: readonly ResourceDefinition[],
+  purpose: string,
+) {
   for (const mirror of mirrors) {
     const nodes = [...legDevices(mirror).keys()];
     if (!nodes.includes(node) || !machine.isRoot())
-      throw usage(`to format ${mirror.name}, run this command as root on ${nodes.join(' or ')}`);
+      throw usage(`${purpose} ${mirror.name}, run this command as root on ${nodes.join(' or ')}`);
   }
 }
 
@@ -193,7 +204,8 @@ async function createAll(
   for (const resource of resources) {
     const { data } = await context.client.call('createMirror', { ...body, group, resource });
     const nodes = body.oneLeg ? data.source : Object.keys(data.legs).join(' and ');
-    context.progress(`${resource} is created: ${sizeText(data.dataBytes)}, on ${nodes}`);
+    const content = data.isReplicated ? `the data of ${data.source}` : sizeText(data.dataBytes);
+    context.progress(`${resource} is created: ${content}, on ${nodes}`);
     created.push(data);
   }
   return created;

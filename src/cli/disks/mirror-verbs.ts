@@ -1,5 +1,5 @@
 /** `holdfast mirror replace`, `trust`, `verify` and `delete`. The daemon acts (`orders/mirror-commands.ts`). */
-import { isMirror } from '../../cluster/mirror.ts';
+import { hasLegs } from '../../cluster/mirror.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { sizeText } from '../../lib/size.ts';
@@ -17,7 +17,7 @@ const PROGRESS_STEP_PERCENT = 5;
 /** For `cluster recover` and `cluster restore`, which make all legs stale. */
 export function renderTrustSteps({ groups }: Pick<ClusterState, 'groups'>): Lines {
   const commands = Object.values(groups).flatMap(({ definition: { group, resources } }) => {
-    const mirrors = resources.filter(isMirror);
+    const mirrors = resources.filter(hasLegs);
     const option = (name: string) => (mirrors.length > 1 ? ` --resource ${name}` : '');
     return mirrors.map(({ name }) => `  holdfast mirror trust ${group} NODE${option(name)}`);
   });
@@ -36,10 +36,10 @@ export async function replace(
 ): Promise<ExitCode> {
   const input = { group, resource, node, device };
   const answer = await context.client.call('replaceLeg', input);
-  const { legs, source, dataBytes } = answer.data;
+  const { legs, source, dataBytes, isReplicated } = answer.data;
   return printResult(context, answer, [
     `${legs[node]} is the new leg of ${node}; an earlier disk is no longer used`,
-    `${source} copies ${sizeText(dataBytes)} to it; \`holdfast status\` shows the progress`,
+    `${source} copies ${isReplicated ? 'the database' : sizeText(dataBytes)} to it; \`holdfast status\` shows the progress`,
     ...(device === undefined ? [] : [`write this path into \`legs\` in your file of ${group} too`]),
   ]);
 }

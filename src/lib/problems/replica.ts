@@ -12,6 +12,10 @@ export const REPLICA = {
     cause: 'a copy would overwrite files that are not from this database, so nothing was changed',
     remedy: 'check the path; if the files are not needed, stop their server and remove them',
   },
+  REPLICA_SERVER_RUNS: {
+    cause: 'a server that Holdfast has not started runs on the data, so nothing was changed',
+    remedy: 'stop it, keep systemd or Patroni from starting it again, and repeat the command',
+  },
   REPLICA_STEP_FAILED: {
     cause: 'PostgreSQL has refused a step of the replication, which Holdfast repeats',
     remedy:

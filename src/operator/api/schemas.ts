@@ -412,16 +412,18 @@ export type GrowAnswer = z.infer<typeof growAnswer>;
 const mirrorAnswerFields = {
   resource: name,
   source: name.describe('the node whose leg is copied to the other one'),
-  dataBytes: counter.describe('the size of the device that the group uses'),
+  dataBytes: counter.describe('the size of the device that the group uses; 0 for `replicated`'),
 };
-const legs = table(text).describe('the disk of each node');
+const legs = table(text).describe('the disk or the directory of each node');
+const isReplicated = z.literal(true).optional().describe('the legs are directories of a database');
 
-const mirrorAnswer = fields({ ...mirrorAnswerFields, legs });
+const mirrorAnswer = fields({ ...mirrorAnswerFields, legs, isReplicated });
 export type MirrorAnswer = z.infer<typeof mirrorAnswer>;
 
 const trustAnswer = fields({
   ...mirrorAnswerFields,
   legs,
+  isReplicated,
   was: z
     .enum(['current', 'stale', 'incomplete', 'rolled-back', 'unknown'])
     .describe('the trusted leg, until now'),

@@ -4,35 +4,34 @@
  * so an interrupted command can be repeated.
  *
  * It does not format. That takes longer than a request, so the command line does it (`disks/mirror-create.ts`).
+ * The legs of a replicated database are directories, which `replica-commands.ts` handles.
  */
-import { apply } from '../../cluster/apply/apply.ts';
 import type { Command, CommandOf } from '../../cluster/command.ts';
 import type { GroupDefinition } from '../../cluster/definition.ts';
 import { ENCRYPTION_LEVEL } from '../../cluster/level.ts';
 import {
   currentLegs,
-  isMirror,
+  hasLegs,
+  isReplicated,
   leastAgeOf,
   legDevices,
   legOf,
   type MirrorName,
   type MirrorState,
   mirrorKey,
-  mirrorNameOf,
   mirrorOf,
   mirrorSettings,
   mirrorWithId,
   NO_DISK,
 } from '../../cluster/mirror.ts';
 import { whyRolledBack } from '../../cluster/mirror-generation.ts';
-import { allowsNode, policyOf } from '../../cluster/policy.ts';
 import { groupOf, memberOf } from '../../cluster/queries.ts';
-import type { ClusterState, GroupState } from '../../cluster/state.ts';
+import type { ClusterState } from '../../cluster/state.ts';
 import type { OfKind } from '../../daemon/events.ts';
 import { assertDefined } from '../../lib/assert.ts';
-import { HoldfastError, hasCode, isProblemCode } from '../../lib/error.ts';
-import type { Interconnect, Millis, NodeId } from '../../lib/ids.ts';
-import type { Question, Reply } from '../../mesh/question.ts';
+import { HoldfastError, hasCode } from '../../lib/error.ts';
+import type { Interconnect, NodeId } from '../../lib/ids.ts';
+import type { Reply } from '../../mesh/question.ts';
 import { geometryOf, type LegFormat, usableBytes } from '../../mirror/geometry.ts';
 import { type Label, labelOf, whyOtherLeg } from '../../mirror/label.ts';
 import { refusalOfLabel, whyUnfit } from '../../mirror/labelling.ts';
@@ -44,41 +43,37 @@ import type {
   RequestOf,
   TrustAnswer,
 } from '../api/operator.ts';
+import {
+  createdMirror,
+  errorOf,
+  type MirrorCluster,
+  otherPlace,
+  type Place,
+  placeOf,
+  placesKey,
+  preferredNode,
+  refuse,
+  type Subject,
+  subjectOf,
+  textOf,
+  tryOut,
+  unreadable,
+  whyForeign,
+} from './mirror-subject.ts';
+import { ReplicaCommands } from './replica-commands.ts';
 
-/** Each call rejects with a HoldfastError if it is refused. */
-export type MirrorCluster = {
-  /** The state, with everything that was committed before this call. */
-  currentState(): Promise<ClusterState>;
-  ask<Q extends Question>(node: NodeId, question: Q): Promise<OfKind<Reply, Q['kind']>>;
-  order(command: Command): Promise<unknown>;
-  /** Never stops the group. */
-  redefine(definition: GroupDefinition, by: string): Promise<unknown>;
-  randomId(): string;
-  pause(ms: Millis): Promise<void>;
-};
-
-/** The mirror that a request means. */
-type Subject = {
-  readonly state: ClusterState;
-  readonly group: GroupState;
-  readonly name: MirrorName;
-  /** From the definition. */
-  readonly devices: ReadonlyMap<NodeId, string>;
-  readonly mirror: MirrorState | null;
-};
-
-type Place = { readonly node: NodeId; readonly device: string };
 type Disk = NonNullable<OfKind<Reply, 'mirror-disk'>['disk']>;
-type Problem = { readonly code: string; readonly detail: string };
 
 /** A node ends an export soon after its pairing has ended. */
 const EXPORT_END = { tries: 10, pauseMs: 500 } as const;
 
 export class MirrorCommands {
   readonly #cluster: MirrorCluster;
+  readonly #replicas: ReplicaCommands;
 
   constructor(cluster: MirrorCluster) {
     this.#cluster = cluster;
+    this.#replicas = new ReplicaCommands(cluster);
   }
 
   async create(request: RequestOf<'createMirror'>, by: string): Promise<MirrorAnswer> {
@@ -86,6 +81,7 @@ export class MirrorCommands {
     const { state, name, devices } = subject;
     if (subject.mirror !== null)
       throw new HoldfastError('MIRROR_EXISTS', { detail: mirrorKey(name) });
+    if (isReplicated(subject.resource)) return await this.#replicas.create(subject, request, by);
     // Its first copy would cross the network in clear text.
     if (state.level < ENCRYPTION_LEVEL) throw new HoldfastError('FEATURE_LEVEL_LOW');
     const source = placeOf(subject, request.source ?? preferredNode(subject));
@@ -129,6 +125,7 @@ export class MirrorCommands {
 
   async replace(request: RequestOf<'replaceLeg'>, by: string): Promise<MirrorAnswer> {
     const subject = await this.#find(request);
+    if (isReplicated(subject.resource)) return await this.#replicas.replace(subject, request, by);
     const { state, group, name } = subject;
     const mirror = createdMirror(subject);
     const defined = placeOf(subject, request.node);
@@ -166,6 +163,7 @@ export class MirrorCommands {
 
   async trust(request: RequestOf<'trustLeg'>, by: string): Promise<TrustAnswer> {
     const subject = await this.#find(request);
+    if (isReplicated(subject.resource)) return await this.#replicas.trust(subject, request, by);
     const { state, name, devices } = subject;
     const place = placeOf(subject, request.node);
     const peer = otherPlace(subject, place.node);
@@ -208,6 +206,10 @@ export class MirrorCommands {
   async grow(request: RequestOf<'growMirror'>, by: string): Promise<MirrorGrowth> {
     const subject = await this.#find(request);
     const { state, name, devices } = subject;
+    if (isReplicated(subject.resource)) {
+      const detail = `${mirrorKey(name)} is a directory; enlarge its file system on each node`;
+      throw new HoldfastError('GROW_IMPOSSIBLE', { detail });
+    }
     const mirror = createdMirror(subject);
     const fromBytes = geometryOf(mirror).dataBytes;
     const unchanged = { resource: name.resource, fromBytes, toBytes: fromBytes };
@@ -250,6 +252,10 @@ export class MirrorCommands {
   async verify(request: RequestOf<'verifyMirror'>, by: string): Promise<MirrorComparison> {
     const subject = await this.#find(request);
     const { name } = subject;
+    if (isReplicated(subject.resource)) {
+      const detail = `the files of a primary and of its standby always differ, so ${mirrorKey(name)} cannot be compared; use pg_amcheck`;
+      throw new HoldfastError('USAGE', { detail });
+    }
     const mirror = createdMirror(subject);
     const current = currentLegs(mirror);
     if (mirror.pairing === null || current.length < 2) {
@@ -280,19 +286,8 @@ export class MirrorCommands {
     return { resource: name.resource, source: node, dataBytes, regionBytes, isDone, ...found };
   }
 
-  async #find(request: { readonly group: string; readonly resource: string | null }) {
-    const state = await this.#cluster.currentState();
-    const group = groupOf(state, request.group);
-    if (group === null) throw new HoldfastError('UNKNOWN_GROUP', { group: request.group });
-    const mirrors = group.definition.resources.filter(isMirror);
-    const [only, another] = mirrors.filter(({ name }) => name === (request.resource ?? name));
-    if (only === undefined || another !== undefined) {
-      const names = mirrors.map(({ name }) => name).join(', ');
-      const detail = names ? `name one of these mirrors: ${names}` : 'the group has no mirror';
-      throw new HoldfastError('UNKNOWN_RESOURCE', { group: request.group, detail });
-    }
-    const name = { group: request.group, resource: only.name };
-    return { state, group, name, devices: legDevices(only), mirror: mirrorOf(state, name) };
+  async #find(request: Parameters<typeof subjectOf>[1]): Promise<Subject> {
+    return subjectOf(await this.#cluster.currentState(), request);
   }
 
   #newLabel(
@@ -363,7 +358,7 @@ export async function checkOwnersLegs(
   const group = groupOf(state, name);
   if (group?.owner == null) return;
   const node = group.owner;
-  for (const resource of resources.filter(isMirror)) {
+  for (const resource of resources.filter(hasLegs)) {
     const mirrorName = { group: name, resource: resource.name };
     const mirror = mirrorOf(state, mirrorName);
     const expected = mirror && labelOf(state.clusterId ?? '', mirror, node);
@@ -371,9 +366,11 @@ export async function checkOwnersLegs(
     const device = legDevices(resource).get(node);
     if (!expected || !before || device === legDevices(before).get(node)) continue;
     if (device === undefined) {
-      const detail = `${name} runs on the leg of ${node}, which \`legs\` no longer names; move or stop it first`;
+      const detail = `${name} runs on the leg of ${node}, which \`${placesKey(resource)}\` no longer names; move or stop it first`;
       throw new HoldfastError('GROUP_OWNED', { detail });
     }
+    // Another `directory` restarts the group, and that start checks the label.
+    if (isReplicated(resource)) continue;
     const place = { node, device };
     const { label } = await readDisk(cluster, { state, name: mirrorName }, place);
     const why = whyOtherLeg(label, expected);
@@ -387,7 +384,7 @@ export function checkInterconnects(
   { group, resources }: GroupDefinition,
   known: readonly Interconnect[],
 ) {
-  for (const resource of resources.filter(isMirror)) {
+  for (const resource of resources.filter(hasLegs)) {
     const { interconnect } = mirrorSettings(resource);
     if (interconnect === null || known.includes(interconnect)) continue;
     const detail = `${group}/${resource.name} prefers ${interconnect}, but the interconnects are ${known.join(', ')}`;
@@ -407,34 +404,6 @@ async function readDisk(
   return assertDefined(disk, 'the disk of a reply without a problem');
 }
 
-function textOf({ node, device }: Place): string {
-  return `${device} on ${node}`;
-}
-
-function placeOf({ name, devices }: Subject, node: NodeId): Place {
-  const device = devices.get(node);
-  if (device !== undefined) return { node, device };
-  const nodes = [...devices.keys()].join(' and ');
-  const detail = `the legs of ${mirrorKey(name)} are on ${nodes}; to use ${node}, first change \`legs\``;
-  throw new HoldfastError('MIRROR_NO_LEG', { detail });
-}
-
-function otherPlace(subject: Subject, node: NodeId): Place {
-  const other = [...subject.devices.keys()].find((each) => each !== node);
-  return placeOf(subject, assertDefined(other, 'the second leg of a checked definition'));
-}
-
-/** The group can start only on this node until the first copy has ended. */
-function preferredNode({ group: { definition }, devices }: Subject): NodeId {
-  const nodes = [...definition.preferred, ...devices.keys()].filter((node) => devices.has(node));
-  return nodes.find((node) => allowsNode(policyOf(definition), node)) ?? nodes[0] ?? '';
-}
-
-function createdMirror({ mirror, name }: Subject): MirrorState {
-  if (mirror !== null) return mirror;
-  throw new HoldfastError('MIRROR_NOT_CREATED', { detail: mirrorKey(name) });
-}
-
 /** What the log knows about this disk of the node, under whatever name, unless the disk itself is older. */
 function stateOfLeg(state: ClusterState, node: NodeId, disk: Disk | null): TrustAnswer['was'] {
   const mirror = disk?.label && mirrorWithId(state, disk.label.mirror)?.mirror;
@@ -446,40 +415,15 @@ function stateOfLeg(state: ClusterState, node: NodeId, disk: Disk | null): Trust
   return whyRolledBack(disk, leastAgeOf(mirror)) === null ? known : 'rolled-back';
 }
 
-/** @throws {HoldfastError} MIRROR_WRONG_DISK unless the disk is a leg of this node that no other mirror uses */
-function ownLabel({ state, name }: Subject, place: Place, { label }: Disk): Label {
-  const wrong = (why: string) =>
-    new HoldfastError('MIRROR_WRONG_DISK', { detail: `${textOf(place)} ${why}` });
-  if (label === null) throw wrong('has no label');
-  if (label.cluster !== state.clusterId) throw wrong(`belongs to cluster ${label.cluster}`);
-  if (label.node !== place.node) throw wrong(`is the leg of ${label.node}`);
-  const key = mirrorWithId(state, label.mirror)?.key ?? mirrorKey(name);
-  if (key !== mirrorKey(name) && isDefined(state, mirrorNameOf(key)))
-    throw wrong(`is a leg of ${key}`);
-  return label;
-}
-
-function isDefined(state: ClusterState, { group, resource }: MirrorName): boolean {
-  const resources = groupOf(state, group)?.definition.resources ?? [];
-  return resources.some((each) => each.name === resource && isMirror(each));
+/** @throws {HoldfastError} MIRROR_WRONG_DISK */
+function ownLabel(subject: Subject, place: Place, { label }: Disk): Label {
+  const why = label === null ? 'has no label' : whyForeign(subject, place, label);
+  if (label !== null && why === null) return label;
+  throw new HoldfastError('MIRROR_WRONG_DISK', { detail: `${textOf(place)} ${why}` });
 }
 
 function checkLabel(state: ClusterState, place: Place, disk: Disk, label: Label): void {
   refuse(place, refusalOfLabel(place.device, disk, label, state));
-}
-
-function refuse({ node }: Place, problem: Problem | null): void {
-  if (problem !== null) throw errorOf(problem, node);
-}
-
-/** @throws {HoldfastError} the refusal of the first command that the log would refuse */
-function tryOut(before: ClusterState, commands: readonly Command[]): void {
-  let state = before;
-  for (const command of commands) {
-    const { state: after, outcome } = apply(state, 0, command);
-    if (!outcome.ok) throw new HoldfastError(outcome.code, { detail: outcome.detail });
-    state = after;
-  }
 }
 
 function withLegs(
@@ -502,13 +446,4 @@ function answerOf(
 ): MirrorAnswer {
   const { dataBytes } = geometryOf(format);
   return { resource, source, dataBytes, legs: Object.fromEntries(devices) };
-}
-
-function errorOf({ code, detail }: Problem, node: NodeId): HoldfastError {
-  return new HoldfastError(isProblemCode(code) ? code : 'INTERNAL', { node, detail });
-}
-
-function unreadable(error: unknown): null {
-  if (error instanceof HoldfastError) return null;
-  throw error;
 }

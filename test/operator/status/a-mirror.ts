@@ -9,10 +9,8 @@ import { HoldfastError } from '../../../src/lib/error.ts';
 import type { Question, Reply } from '../../../src/mesh/question.ts';
 import type { Comparison } from '../../../src/mirror/leg-state.ts';
 import type { Disk } from '../../../src/mirror/port.ts';
-import {
-  type MirrorCluster,
-  MirrorCommands,
-} from '../../../src/operator/orders/mirror-commands.ts';
+import { MirrorCommands } from '../../../src/operator/orders/mirror-commands.ts';
+import type { MirrorCluster } from '../../../src/operator/orders/mirror-subject.ts';
 import { applyAll, assign, founded, group, resource } from '../../cluster/a-cluster.ts';
 
 export const GIB = 1 << 30;
