@@ -68,7 +68,7 @@ export type ReplicaPort = {
   writeLabel(label: Label): Promise<void>;
   /** Durable. It never replaces a later generation. */
   writeGeneration(generation: Generation): Promise<void>;
-  /** The use of the leg's file system, as statfs(2) tells it. */
+  /** Writes to the leg's disk, and then tells its use as statfs(2) does. @throws MIRROR_LEG_FAILED */
   measure(): Promise<Space>;
 
   /** Lets one standby log in with this password, and keeps the WAL that it needs. */

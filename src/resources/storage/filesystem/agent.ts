@@ -16,12 +16,7 @@ import { isSharedDisk } from '../../../cluster/definition.ts';
 import { WITHDRAWN } from '../../../lib/clock.ts';
 import { abortable, withDeadline } from '../../../linux/deadline.ts';
 import { refreshCapacity } from '../../../linux/disk/capacity.ts';
-import {
-  extErrorCount,
-  extLogCounts,
-  openNameless,
-  WriteRefusal,
-} from '../../../linux/disk/ext-errors.ts';
+import { extErrorCount, extLogCounts, WriteRefusal } from '../../../linux/disk/ext-errors.ts';
 import type { MountedFilesystem } from '../../../linux/disk/filesystem-holders.ts';
 import { LostWriteWatch } from '../../../linux/disk/lost-write-watch.ts';
 import { type MountCall, mountDirectly } from '../../../linux/disk/mount-call.ts';
@@ -50,6 +45,7 @@ import type { Limit } from '../layer.ts';
 import { GIVES_UP_BARRIERS } from '../mount-options.ts';
 import type { MountPointLocks } from '../mount-point-locks.ts';
 import { allowPause } from '../pause-allowance.ts';
+import { writeProbe } from '../write-probe.ts';
 import {
   checkSuperblock,
   checkVacant,
@@ -78,7 +74,6 @@ export type FilesystemOptions = StackOptions & {
   readonly mountPoints?: MountPointLocks | undefined;
 };
 
-const PROBE_BYTES = 4_096;
 /** The monitor waits for a sync for this share of its timeout. */
 const SYNC_SHARE = 0.1;
 
@@ -427,13 +422,6 @@ async function mount(
   const argv = ['mount', '-i', '--no-canonicalize', '-t', type, ...options, device, handle];
   const { status, stderr } = await run(argv, limit);
   return status === 0 ? null : stderr.trim().replaceAll(handle, path);
-}
-
-/** Writes and syncs a file, as an application would. */
-async function writeProbe(directory: string): Promise<void> {
-  await using file = await openNameless(directory);
-  await file.write(Buffer.alloc(PROBE_BYTES, 'holdfast'));
-  await file.sync();
 }
 
 /** Fails or hangs if the kernel has shut the file system down. */

@@ -12,6 +12,7 @@ import type { Space } from '../../../replica/port.ts';
 import type { Problem } from '../../../replica/situation.ts';
 import { type ActionContext, OK, type Outcome, type ResourceAgent } from '../../agent.ts';
 import { failed, outcomeOf } from '../../outcome.ts';
+import { DEGRADED } from '../../verdict.ts';
 import { FilesystemSpace } from '../filesystem/free-space.ts';
 
 /** What this node knows of one replicated database. Each null means that nothing is wrong. */
@@ -38,14 +39,20 @@ export function replicatedAgent(
     replicas.of(nameOf(definition, context));
   const check: ResourceAgent['start'] = (definition, context) =>
     outcomeOf(async () => judge(await legOf(definition, context).checkLeg()));
-  const checkFreeSpace: ResourceAgent['monitor'] = (definition, context) =>
+  const checkDisk: ResourceAgent['monitor'] = (definition, context) =>
     outcomeOf(async () => {
       const key = mirrorKey(nameOf(definition, context));
       const space = spaces.getOrInsertComputed(key, () => new FilesystemSpace());
       return space.judge(await legOf(definition, context).measure());
     });
   return {
-    preflight: check,
+    async preflight(definition, context) {
+      const outcome = await check(definition, context);
+      const isLeg = outcome.status === 0 && legOf(definition, context).loss() === null;
+      const disk = isLeg ? await checkDisk(definition, context) : outcome;
+      // The owner has the same data, so its disk is filling up too.
+      return DEGRADED.has(disk.status) ? OK : disk;
+    },
     prepare: nothing,
     start: check,
     adopt: async (definition, context) => judge(legOf(definition, context).loss()),
@@ -66,7 +73,7 @@ export function replicatedAgent(
       return await withDeadline({
         clock,
         timeoutMs: definition.monitorTimeoutMs * PATIENCE,
-        work: () => checkFreeSpace(definition, context),
+        work: () => checkDisk(definition, context),
         late: () => failed('DISK_SLOW', 'the disk of this node has not answered'),
       });
     },

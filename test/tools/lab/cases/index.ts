@@ -22,6 +22,7 @@ import { OWN_TOOL_CASES } from './own-tools.ts';
 import { OWNER_CASES } from './owners.ts';
 import { PATH_CASES } from './paths.ts';
 import { REDIS_LOG_OFF_CASES } from './redis-log-off.ts';
+import { REPLICATED_CASES } from './replicated.ts';
 import { RESERVATION_CASES } from './reservations.ts';
 import { ROUTED_CASES } from './routed.ts';
 import { SERVICE_CASES } from './services.ts';
@@ -54,6 +55,7 @@ export const CASES: readonly Case[] = [
   ...LARGE_LEG_CASES,
   ...MIRROR_UPKEEP_CASES,
   ...MIRROR_ENCRYPTION_CASES,
+  ...REPLICATED_CASES,
   ...SERVICE_CASES,
   ...ARCHIVE_CASES,
   ...UPLOAD_CASES,

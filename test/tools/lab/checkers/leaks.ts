@@ -12,6 +12,7 @@ import {
   type Recording,
   type WatchedGroup,
 } from '../recording/record.ts';
+import { LEG_NODES, REPLICATED } from '../setups/replicated.ts';
 import type { Checker } from './checker.ts';
 
 type Ownership = Pick<Recording, 'groups' | 'assignments'>;
@@ -39,7 +40,10 @@ export function leaksIn(
     const groupCount = owned.filter(({ owner }) => isOwner(owner)).length;
     const findings = [
       ...owned.flatMap(({ group, owner }) => partsOf(group, view, isOwner(owner))),
-      ...strayProcesses(view, groupCount > 0),
+      ...strayProcesses(
+        view,
+        groupCount > 0 || owned.some(({ group, owner }) => isStandby(group, view, isOwner(owner))),
+      ),
       ...wrongExports(
         view,
         owned.filter(({ group, owner }) => group.legs && !isOwner(owner)).length,
@@ -64,6 +68,7 @@ export function leaksIn(
 
 function partsOf(group: WatchedGroup, view: GuestView, isOwner: boolean): readonly string[] {
   const { addresses, directories, program, luns } = group;
+  if (isStandby(group, view, isOwner)) return partsOfStandby(group, view);
   const parts = [
     ...addresses.map((address) => ({
       part: `the address ${address}`,
@@ -91,6 +96,23 @@ function partsOf(group: WatchedGroup, view: GuestView, isOwner: boolean): readon
       .filter((lun) => view.lunsInUse.includes(lun))
       .map((lun) => `still uses the file system on lun${lun}`),
   ];
+}
+
+function isStandby(
+  { isReplicated }: WatchedGroup,
+  { guest }: GuestView,
+  isOwner: boolean,
+): boolean {
+  return isReplicated === true && !isOwner && LEG_NODES.includes(guest);
+}
+
+/** It runs the same program as the owner, but in the cgroup of the resource `replicated`. */
+function partsOfStandby(group: WatchedGroup, view: GuestView): readonly string[] {
+  const isOfStandby = ({ cgroup }: Process) => cgroup.endsWith(`/${REPLICATED}@${group.name}`);
+  const others = { ...view, processes: view.processes.filter((process) => !isOfStandby(process)) };
+  const { isReplicated: _, ...plain } = group;
+  const lack = view.processes.some(isOfStandby) ? [] : [`runs no standby of ${group.name}`];
+  return [...lack, ...partsOf(plain, others, false)];
 }
 
 function strayProcesses({ processes }: GuestView, ownsGroups: boolean): readonly string[] {

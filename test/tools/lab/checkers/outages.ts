@@ -106,7 +106,8 @@ function pausesOf({ writes }: RoundRecord, group: string): readonly Period[] {
  */
 function knowableMs(record: RoundRecord, group: WatchedGroup, pause: Period): number {
   // A mirror holds its writes back for a leg that has fallen silent.
-  const slackMs = SLOW_WRITE_MS + (group.legs === undefined ? 0 : STATUS_MAY_LAG_MS);
+  const slackMs =
+    SLOW_WRITE_MS + (group.legs === undefined && !group.isReplicated ? 0 : STATUS_MAY_LAG_MS);
   if (pause.untilAt - pause.fromAt <= slackMs) return 0;
   const isNoticed = ({ name }: InjectedFault) =>
     NOTICED_FAULTS.includes(name) || (CUTS.includes(name) && !record.isRouted);

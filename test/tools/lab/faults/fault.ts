@@ -21,6 +21,9 @@ export const MOMENTS = {
   alone: /^history: mirror-alone/,
   copying: /^mirror: copy$/,
   copied: /^mirror: settle$/,
+  invited: /^mirror: invite$/,
+  required: /^mirror: require$/,
+  confirmed: /^mirror: confirm$/,
 } as const;
 export type Moment = keyof typeof MOMENTS;
 
@@ -34,6 +37,8 @@ export const IN_A_MOVE: readonly Moment[] = ['stopping', 'stopping', 'assigned',
 export const IN_A_RESTART: readonly Moment[] = ['daemon-starts', 'daemon-runs'];
 /** The moments that follow when a mirror loses a leg, and gets it back. */
 export const IN_A_RESYNC: readonly Moment[] = ['alone', 'copying', 'copying', 'copied'];
+/** The same for a replicated database. */
+export const IN_A_PAIRING: readonly Moment[] = ['alone', 'invited', 'required', 'confirmed'];
 
 export type Target = { readonly site: Site; readonly node: Machine; readonly group: SiteGroup };
 
@@ -54,11 +59,14 @@ export type Fault = {
     readonly localDisks?: number;
     readonly lab?: Lab['kind'];
     readonly isRouted?: boolean;
+    readonly isReplicated?: boolean;
   }) => boolean;
   /** How often it is drawn, compared with the others. The default is 1. */
   readonly weight?: number;
   /** It has no effect on another node. */
   readonly hitsOnlyOwner?: true;
+  /** It is drawn only for the node of the other leg. */
+  readonly hitsOnlyStandby?: true;
   /** It has no duration. */
   readonly isInstant?: true;
   /** For how long it is a hiccup, which must cost no kill and no failover. Without this, it is severe at once. */

@@ -6,6 +6,7 @@ import * as network from './network.ts';
 import * as operator from './operator.ts';
 import * as process from './process.ts';
 import * as routed from './routed.ts';
+import * as standby from './standby.ts';
 import * as storage from './storage.ts';
 import * as user from './user.ts';
 
@@ -17,6 +18,7 @@ export const FAULTS: readonly Fault[] = [
   routed,
   storage,
   mirror,
+  standby,
   operator,
   user,
 ]

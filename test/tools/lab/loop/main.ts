@@ -18,6 +18,7 @@ import { hostileUser } from '../faults/user.ts';
 import { LabError } from '../kernel/index.ts';
 import { labKinds } from '../open-lab.ts';
 import { SETUPS } from '../setups/index.ts';
+import type { Setup } from '../setups/setup.ts';
 import { WORKLOADS } from '../workloads/index.ts';
 import { Tally } from './run.ts';
 import {
@@ -29,7 +30,7 @@ import {
   parseSeed,
   withBackground,
 } from './schedule.ts';
-import { type Result, type Search, search } from './search.ts';
+import { type Result, type Search, search, type Turn } from './search.ts';
 import { groupNames, labOf, type SiteChoice, timeoutsOf } from './site.ts';
 
 const names = (list: readonly { readonly name: string }[]) =>
@@ -39,7 +40,7 @@ const USAGE = `usage: npm run chaos -- [OPTION…]
   --setup NAME         default three-nodes
   --workload NAME,…    one group for each; default postgresql, unless the set-up has its own
   --seed N             from 0 to ${LARGEST_SEED}; default 1
-  --minutes N          begin no round after this time; default 5
+  --minutes N          begin no round after this time; default 5, unless the set-up has a number of rounds
   --rounds N           or after this many
   --faults NAME,…      draw only these
   --except NAME,…      draw all but these
@@ -112,10 +113,9 @@ function positive(
   return Number(given);
 }
 
-function choiceOf(values: Values): SiteChoice {
+function choiceOf(values: Values, setup: Setup): SiteChoice {
   const kinds = labKinds.map((name) => ({ name }));
   const sabotages = SABOTAGES.map((name) => ({ name }));
-  const setup = named('set-up', SETUPS, values.setup);
   const choice = {
     setup,
     workloads: allNamed('workload', WORKLOADS, values.workload ?? setup.workloads ?? 'postgresql'),
@@ -133,9 +133,10 @@ function choiceOf(values: Values): SiteChoice {
   };
 }
 
-function searchOf(values: Values, command: string): Search {
-  const choice = choiceOf(values);
-  const { setup, workloads } = choice;
+function turnOf(values: Values, setup: Setup): Turn {
+  const choice = choiceOf(values, setup);
+  const { workloads } = choice;
+  const { isReplicated = false } = setup;
   const seed = parseSeed(values.seed);
   const lab = labOf(choice);
   const machines = setup.machines(workloads.length, lab);
@@ -146,7 +147,7 @@ function searchOf(values: Values, command: string): Search {
   const faults = wanted.filter(
     (fault) =>
       !unwanted.includes(fault) &&
-      (fault.fits?.({ nodes, spareMb, localDisks, lab, isRouted }) ?? true),
+      (fault.fits?.({ nodes, spareMb, localDisks, lab, isRouted, isReplicated }) ?? true),
   );
   const table = {
     faults,
@@ -161,18 +162,24 @@ function searchOf(values: Values, command: string): Search {
     return values['hostile-user'] ? withBackground(hostileUser, schedule) : schedule;
   };
   checkSchedule(scheduleOf(1), table);
-  const [rounds, minutes] = [positive(values, 'rounds'), positive(values, 'minutes')];
+  const given = { ...values, setup: setup.name };
   const ofSite = ['setup', 'workload', 'lab', 'system', 'detection', 'lease', 'sabotage'] as const;
+  const siteArguments = ofSite
+    .flatMap((option) => (given[option] === undefined ? [] : `--${option} ${given[option]}`))
+    .join(' ');
+  return { choice, scheduleOf, siteArguments };
+}
+
+function searchOf(values: Values, setup: Setup, command: string): Search {
+  const minutes = positive(values, 'minutes');
+  const usual = values.schedule === undefined ? setup.rounds : 1;
+  const rounds = positive(values, 'rounds') ?? (minutes === undefined ? usual : undefined);
   return {
-    choice,
-    scheduleOf,
-    rounds: rounds ?? (fixed !== undefined && minutes === undefined ? 1 : Number.POSITIVE_INFINITY),
+    turns: (setup.turns ?? [setup]).map((each) => turnOf(values, each)),
+    rounds: rounds ?? Number.POSITIVE_INFINITY,
     durationMs: 60_000 * (minutes ?? (rounds === undefined ? 5 : Number.POSITIVE_INFINITY)),
     keepsGoing: values['keep-going'],
     command,
-    siteArguments: ofSite
-      .flatMap((option) => (values[option] === undefined ? [] : `--${option} ${values[option]}`))
-      .join(' '),
   };
 }
 
@@ -203,8 +210,9 @@ async function run(values: Values, tally: Tally, say: (line: string) => void): P
     .slice(2)
     .map((word) => (/^[\w,.-]+$/.test(word) ? word : `'${word}'`));
   if (values.case === undefined) {
-    const wish = searchOf(values, ['npm run chaos --', ...quoted].join(' '));
-    enterSystem(values.system ?? wish.choice.setup.system);
+    const setup = named('set-up', SETUPS, values.setup);
+    const wish = searchOf(values, setup, ['npm run chaos --', ...quoted].join(' '));
+    enterSystem(values.system ?? setup.system);
     return await search(wish, tally, say);
   }
   const ignored = NOT_FOR_CASES.find((option) =>

@@ -4,6 +4,7 @@ import type { ClusterStatus } from '../../../../src/operator/api/operator.ts';
 import { isReplayed } from '../recording/log-tail.ts';
 import { nodeNumber } from '../recording/record.ts';
 import { isShadowed, needsFsck, wordOf } from '../recording/recorder.ts';
+import { LEG_NODES } from '../setups/replicated.ts';
 import type { Site, SiteGroup } from './site.ts';
 
 /**
@@ -62,6 +63,10 @@ export async function troubles(site: Site, sinceAt: number): Promise<readonly st
   return [...new Set([...ofGroups, ...ofNodes.flat()])];
 }
 
+function hasNoLeg({ groups }: Site, node: string): boolean {
+  return groups.some(({ isReplicated }) => isReplicated) && !LEG_NODES.includes(nodeNumber(node));
+}
+
 function troublesIn(status: ClusterStatus, site: Site): readonly string[] {
   const { node, quorate, members, witness, groups, volumes = [], noPulse = [] } = status;
   if (!quorate) return [`${node} has no majority`];
@@ -111,7 +116,7 @@ function troublesIn(status: ClusterStatus, site: Site): readonly string[] {
         ...(group.edit ? [`the edit of ${name} is not complete`] : []),
         ...(group.pending ? [`${name} waits for a new definition`] : []),
         ...group.preflight.flatMap((check) =>
-          check.eligible || check.node === group.owner
+          check.eligible || check.node === group.owner || hasNoLeg(site, check.node)
             ? []
             : `${check.node} is not eligible for ${name}: ${check.code}`,
         ),

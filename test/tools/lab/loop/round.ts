@@ -17,6 +17,7 @@ import { CHECKERS, type Judgement, judge } from '../checkers/index.ts';
 import { leaksIn } from '../checkers/leaks.ts';
 import { type Fault, type Heal, NOTHING_TO_HEAL } from '../faults/fault.ts';
 import type { Machine } from '../lab.ts';
+import { compareDatabases } from '../recording/databases.ts';
 import { compareLegs } from '../recording/legs.ts';
 import type { LogEntry } from '../recording/log-tail.ts';
 import type { Observation } from '../recording/observer.ts';
@@ -104,11 +105,13 @@ export class Round {
     return assertDefined(this.site.groups[0], 'a group');
   }
 
-  /** The newest owner of a group, and the other nodes, beginning with the one after it. */
+  /** The newest owner of a group, and the other nodes, beginning with the one after it, or with that of its other leg. */
   roles(group = this.group): { owner: Machine; standby: Machine; other: Machine; epoch: number } {
     const { lab } = this.site;
     const { node, epoch } = this.site.ownerOf(group);
     const after = (steps: number) => lab.guest(1 + ((node - 1 + steps) % lab.nodes.length));
+    if (group.isReplicated && node === 2 && lab.nodes.length > 2)
+      return { owner: after(0), standby: after(2), other: after(1), epoch };
     return { owner: after(0), standby: after(1), other: after(lab.nodes.length - 1), epoch };
   }
 
@@ -279,7 +282,9 @@ export async function playRound(
   const last = hasRecovered ? await lookAtRest(site) : null;
   const audit = (group: SiteGroup) => group.clients.audit(site.lab.guest(site.ownerOf(group).node));
   const audits = hasRecovered ? await Promise.all(site.groups.map(audit)) : [];
-  const restores = hasRecovered && site.hasHadIoErrors ? await restoreAll(round) : [];
+  const restores =
+    hasRecovered && (site.hasHadIoErrors || site.checksArchive) ? await restoreAll(round) : [];
+  site.checksArchive = false;
   const comparisons = hasRecovered ? await compareAllLegs(site) : [];
   if (hasRecovered) await forgetFailures(round);
   const recording = await takeRecord(site);
@@ -339,8 +344,11 @@ async function restoreAll({ site, say }: Round): Promise<readonly Restore[]> {
 
 async function compareAllLegs(site: Site): Promise<readonly LegComparison[]> {
   const comparisons: LegComparison[] = [];
-  for (const group of site.groups.filter(({ legs }) => legs !== undefined))
-    comparisons.push(await compareLegs(site.lab, group, site.lab.guest(site.ownerOf(group).node)));
+  for (const group of site.groups) {
+    const owner = site.lab.guest(site.ownerOf(group).node);
+    if (group.legs !== undefined) comparisons.push(await compareLegs(site.lab, group, owner));
+    if (group.isReplicated) comparisons.push(await compareDatabases(group, owner));
+  }
   return comparisons;
 }
 

@@ -206,11 +206,10 @@ function withoutHoldingBack(table: Table): Table {
 function drawStep(random: Random, { faults, groups }: Table, previous: Step | undefined): Step {
   const fault = pickFault(random, faults);
   const usual: readonly Whom[] = ['owner', 'owner', 'owner', 'leader', 'standby'];
+  const only = (fault.hitsOnlyOwner && 'owner') ?? (fault.hitsOnlyStandby && 'standby');
   const step = {
     fault,
-    whom: fault.hitsOnlyOwner
-      ? 'owner'
-      : pick<Whom>(random, previous ? [...usual, 'it', 'it', 'it'] : usual),
+    whom: only ?? pick<Whom>(random, previous ? [...usual, 'it', 'it', 'it'] : usual),
     ...(groups.length > 1 && { group: pick(random, groups) }),
     lasts: fault.isInstant ? 0 : between(random, DURATION_MS.least, DURATION_MS.most),
   } as const;

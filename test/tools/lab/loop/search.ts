@@ -1,4 +1,5 @@
 /** The loop itself: one round after the other on one site, until the time is over or a checker finds a violation. */
+import { assertDefined } from '../../../../src/lib/assert.ts';
 import { messageOf } from '../../../../src/lib/error.ts';
 import { playAndCompare } from './added-outage.ts';
 import { keepEvidence } from './evidence.ts';
@@ -7,18 +8,25 @@ import { findingsOf, openSite, type Played, playUntilConclusive, type Tally } fr
 import { type Schedule, scheduleText } from './schedule.ts';
 import type { Site, SiteChoice } from './site.ts';
 
-export type Search = {
+/** What one cluster plays. */
+export type Turn = {
   readonly choice: SiteChoice;
   /** The schedule of a round. Rounds count from 1. */
   readonly scheduleOf: (round: number) => Schedule;
+  /** The arguments of the command that choose the site. */
+  readonly siteArguments: string;
+};
+
+export type Search = {
+  /** The clusters of a run go through these again and again. */
+  readonly turns: readonly Turn[];
   readonly rounds: number;
   /** No round begins later than this after the first one. */
   readonly durationMs: number;
   /** After a violation, it goes on if the cluster has recovered. */
   readonly keepsGoing: boolean;
-  /** The command of this run, and its arguments that choose the site. */
+  /** The command of this run. */
   readonly command: string;
-  readonly siteArguments: string;
 };
 
 export type Result = {
@@ -33,19 +41,23 @@ export async function search(
   tally: Tally,
   say: (line: string) => void,
 ): Promise<Result> {
-  const { roundsOfACluster = Number.POSITIVE_INFINITY } = wish.choice.setup;
+  const { turns, rounds } = wish;
+  const most = turns[0]?.choice.setup.roundsOfACluster ?? Number.POSITIVE_INFINITY;
+  const roundsOfACluster = Math.min(most, Math.ceil(rounds / turns.length));
   let endAt: number | undefined;
-  for (let first = 1; ; first += roundsOfACluster) {
-    const site = await openSite(wish.choice, say);
+  for (let first = 1, clusters = 0; ; first += roundsOfACluster, clusters += 1) {
+    const turn = assertDefined(turns[clusters % turns.length], 'a turn');
+    const site = await openSite(turn.choice, say);
     endAt ??= Date.now() + wish.durationMs;
     const last = Math.min(wish.rounds, first + roundsOfACluster - 1);
-    const result = await searchOn(site, { ...wish, first, last, endAt }, tally, say);
+    const result = await searchOn(site, { ...wish, ...turn, first, last, endAt }, tally, say);
     if (result.findings.length > 0 || last >= wish.rounds || Date.now() >= endAt) return result;
   }
 }
 
 /** The rounds that one cluster plays. */
-type Part = Search & { readonly first: number; readonly last: number; readonly endAt: number };
+type Part = Search &
+  Turn & { readonly first: number; readonly last: number; readonly endAt: number };
 
 /** Closes the site. */
 async function searchOn(
@@ -93,6 +105,7 @@ async function playRounds(
     );
   };
   for (let number = wish.first; number <= wish.last && hasTime(); number += 1) {
+    site.checksArchive = number === wish.last;
     const played = await playAndCompare(wish.scheduleOf(number), play, { tally, say });
     rounds.last = played;
     if (findingsOf(played).length > 0) rounds.failed.push(played);

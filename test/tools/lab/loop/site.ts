@@ -86,6 +86,8 @@ export class Site {
   readonly stalls: StallMeter;
   /** The kernel may record such an error in a file system, which then asks for a check in all later rounds. */
   hasHadIoErrors = false;
+  /** The round ends with a restore from each archive. After I/O errors, every round does. */
+  checksArchive = false;
 
   private constructor(
     all: FailoverLab,
@@ -266,7 +268,7 @@ async function startGroups(
     const address = route?.entrance ?? floatingAddress(index);
     const place = { lab, group: name, index, address, directory };
     const { keys, mountOptions = [], resources } = await workload.define(place);
-    const { stamps, luns, directories, mirror, ...storage } = await setup.storage(
+    const { stamps, luns, directories, mirror, create, ...storage } = await setup.storage(
       place,
       mountOptions,
     );
@@ -282,7 +284,7 @@ async function startGroups(
       preferred: ['node1'],
       resources: [...storage.resources, ...resources, ...stampers],
     };
-    const secret = await startGroup(all, definition, workload, place, mirror?.create);
+    const secret = await startGroup(all, definition, workload, place, create);
     const clients = new Clients(workload, { ...place, secret });
     const program = workload.program(place);
     groups.push({
@@ -292,6 +294,7 @@ async function startGroups(
       ...(route && { routeLagMs: route.lagMs }),
       luns,
       ...(mirror && { legs: lab.nodes.map(() => mirror.disk) }),
+      ...(setup.isReplicated && { isReplicated: true }),
       directories,
       program,
       hasStamper: stamps !== null,

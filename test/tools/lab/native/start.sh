@@ -23,6 +23,8 @@ mkdir -p $root$HOLDFAST_ROOT $root$real $root$LAB_TOOLS
 mount --bind $HOLDFAST_ROOT $root$HOLDFAST_ROOT; mount --bind $real $root$real
 mkdir -p $real/.cache/holdfast-lab; mount --bind $LAB_TOOLS $root$LAB_TOOLS
 mount --bind $lab_share $root/lab; mount --bind $lab_state $root/var/lib/holdfast
+# All hosts see this directory, as they would that of a file server.
+mkdir -p $lab_share/../common $root/common; mount --bind $lab_share/../common $root/common
 [ "$lab_id" != 0 ] || { mkdir $root/run/luns; mount --bind $lab_disks $root/run/luns; }
 # Each boot has an id of its own, and no host can reset the real machine.
 cat /proc/sys/kernel/random/uuid > $root/run/boot-id; mount --bind $root/run/boot-id $root/proc/sys/kernel/random/boot_id

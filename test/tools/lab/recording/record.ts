@@ -21,6 +21,8 @@ export type WatchedGroup = {
   readonly luns: readonly number[];
   /** With a mirror: the number of the local disk that is its leg, for each node in turn. */
   readonly legs?: readonly number[];
+  /** It is a database whose standby runs on the other one of node1 and node2. */
+  readonly isReplicated?: true;
   /** Where its owner mounts them. */
   readonly directories: readonly string[];
   /** Matches the command line of its application's first process. Null: it has none, as the kernel's NFS server. */
@@ -136,6 +138,8 @@ export type LegComparison = {
   readonly group: string;
   /** The offsets of the blocks in which they differ. */
   readonly differing: readonly number[];
+  /** Of a replicated database: the tables whose rows differ. */
+  readonly tables?: readonly string[];
   /** Why they could not be compared. Null: they could. */
   readonly problem: string | null;
 };
@@ -167,7 +171,7 @@ export type RoundRecord = Recording & {
   readonly writes: readonly Write[];
   readonly waits: readonly Wait[];
   readonly audits: readonly Audit[];
-  /** Only after I/O errors, and of the services that have an archive. */
+  /** Only after I/O errors and at the end of a cluster, and of the services that have an archive. */
   readonly restores: readonly Restore[];
   readonly comparisons: readonly LegComparison[];
   readonly recoveries: readonly Recovery[];

@@ -3,6 +3,7 @@ import { growing } from './growing.ts';
 import { mirror } from './mirror.ts';
 import { multipath } from './multipath.ts';
 import { nvme, threeNodes, twoDisks, twoServers } from './plain.ts';
+import { replicated, replicatedOnThree, replicatedOnTwo } from './replicated.ts';
 import { routed } from './routed.ts';
 import type { Setup } from './setup.ts';
 import { storageStack } from './storage-stack.ts';
@@ -18,5 +19,8 @@ export const SETUPS: readonly Setup[] = [
   volume,
   growing,
   mirror,
+  replicatedOnTwo,
+  replicatedOnThree,
+  replicated,
   routed,
 ];

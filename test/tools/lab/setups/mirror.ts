@@ -41,7 +41,8 @@ export const mirror: Setup = {
     luns: [],
     directories: [directory],
     stamps: null,
-    mirror: { disk: index, create: `mirror create ${group}` },
+    mirror: { disk: index },
+    create: `mirror create ${group}`,
   }),
 };
 

@@ -22,8 +22,10 @@ export type Storage = {
     readonly at: number;
     readonly needs: readonly string[];
   } | null;
-  /** Its local disk on each node, and the arguments of the `holdfast` command that creates and formats it. */
-  readonly mirror?: { readonly disk: number; readonly create: string };
+  /** Its local disk on each node. */
+  readonly mirror?: { readonly disk: number };
+  /** The arguments of the `holdfast` command that creates its legs. */
+  readonly create?: string;
 };
 
 export type Setup = {
@@ -43,6 +45,12 @@ export type Setup = {
   readonly timeouts?: Timeouts;
   /** Its disks are small. So after this many rounds, a run goes on with a new cluster. */
   readonly roundsOfACluster?: number;
+  /** The set-ups of its clusters, which take turns. Default: itself. */
+  readonly turns?: readonly Setup[];
+  /** The default of `--rounds`, in place of a time. */
+  readonly rounds?: number;
+  /** Its group is a database with a running standby. */
+  readonly isReplicated?: true;
   /** It has storage for only one group. */
   readonly hasOneGroup?: true;
   /** Where a workload has its data, if not in /srv/GROUP. */

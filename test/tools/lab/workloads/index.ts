@@ -1,5 +1,5 @@
 /** All workloads. A new one is one entry. */
-import { archived } from './archived.ts';
+import { archived, asynchronous, pgbenchArchived } from './archived.ts';
 import { mariadb, pgbench, postgresql, redis } from './databases.ts';
 import { container, nfs, nginx, opensmtpd, samba } from './file-services.ts';
 import { ledger } from './ledger.ts';
@@ -22,6 +22,8 @@ export const WORKLOADS: readonly Workload[] = [
   ...SERVICES,
   pgbench,
   archived,
+  pgbenchArchived,
+  asynchronous,
   ledger,
   balanced,
   bgp,

@@ -6,7 +6,6 @@ import type { Generation } from '../../../../cluster/mirror-generation.ts';
 import { HoldfastError } from '../../../../lib/error.ts';
 import type { Millis } from '../../../../lib/ids.ts';
 import { pollUntil, withDeadline } from '../../../../linux/deadline.ts';
-import { statfs } from '../../../../linux/files.ts';
 import { KeyedMutex } from '../../../../linux/keyed-mutex.ts';
 import {
   isRunning,
@@ -25,6 +24,7 @@ import { settingOf } from '../settings.ts';
 import { archiveTheRest, firstUnarchived } from './archive.ts';
 import { CarriedSettings } from './carried-settings.ts';
 import { readControl, readControlFields } from './control-file.ts';
+import { probeDisk, spaceOf } from './disk.ts';
 import { advanceGeneration, readLeg, writeAmongData, writeLabel } from './leg-files.ts';
 import { stepFailure } from './names.ts';
 import {
@@ -114,9 +114,7 @@ export class PostgresqlLeg implements Leg {
   }
 
   async measure(): Promise<Space> {
-    const { site, setup } = this.#found?.place ?? (await this.#tools.locate(NEVER));
-    const ofWal = statfs(`${site.directory}/pg_wal`).catch(() => statfs(site.copied));
-    return await setup.wait(ofWal);
+    return await probeDisk(this.#found?.place ?? (await this.#tools.locate(NEVER)));
   }
 
   async open(password: string, signal: AbortSignal): Promise<Invitation> {
@@ -152,7 +150,7 @@ export class PostgresqlLeg implements Leg {
     await this.#readArchiving();
     await this.#session.query(
       place,
-      dropSlotIfLarge(await this.measure(), place.site.server.version),
+      dropSlotIfLarge(await spaceOf(place), place.site.server.version),
     );
     if (!this.#primary.isOnCopy || (await this.#settings.read(place)).fault !== null) return;
     await this.#turns.run('role', () => this.#primary.tell(place, this.#required));
@@ -192,7 +190,7 @@ export class PostgresqlLeg implements Leg {
       if (server.kind !== 'standby' || server.pairing !== pairing)
         throw new HoldfastError('MIRROR_CHANGED', { detail: `it has left pairing ${pairing}` });
       const { place, mark } = this.#server;
-      return await this.#standby.accept(place, mark, update, await this.measure());
+      return await this.#standby.accept(place, mark, update, await spaceOf(place));
     });
   }
 

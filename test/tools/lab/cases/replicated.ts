@@ -1,0 +1,88 @@
+/** PostgreSQL with a running standby: each way of losing a node heals by itself. */
+import type { Round } from '../loop/round.ts';
+import type { SiteChoice } from '../loop/site.ts';
+import { replicatedOnThree, replicatedOnTwo } from '../setups/replicated.ts';
+import { pgbenchArchived } from '../workloads/archived.ts';
+import { type Case, schedule } from './case.ts';
+
+export const REPLICATED_ON_TWO: SiteChoice = {
+  setup: replicatedOnTwo,
+  workloads: [pgbenchArchived],
+};
+const REPLICATED_ON_THREE: SiteChoice = { ...REPLICATED_ON_TWO, setup: replicatedOnThree };
+
+/** Plays the schedule, and checks how the group has come back. */
+const expecting =
+  (text: string, expected: { readonly moves: boolean; readonly copies: boolean }): Case['play'] =>
+  async (round: Round) => {
+    const { site, group } = round;
+    const before = round.roles().owner.id;
+    await schedule(text)(round);
+    await round.recover();
+    const hasCopied = site.recorder.log.some(({ event }) => event === 'history: mirror-synced');
+    round.check('the legs pair again only if the stream was lost', hasCopied === expected.copies);
+    round.check(
+      'the group moves only if it must',
+      (site.ownerOf(group).node !== before) === expected.moves,
+    );
+  };
+
+const FAILS_OVER = { moves: true, copies: true };
+const GOES_ALONE = { moves: false, copies: true };
+
+const caseOf = (
+  name: string,
+  about: string,
+  play: Case['play'],
+  site = REPLICATED_ON_TWO,
+): Case => ({
+  name: `replicated-${name}`,
+  about,
+  site,
+  play,
+});
+
+export const REPLICATED_CASES: readonly Case[] = [
+  caseOf(
+    'power-loss',
+    'the standby is promoted, and the old primary follows it',
+    expecting('power-loss owner stays', FAILS_OVER),
+  ),
+  caseOf('move', 'a switchover exchanges the roles', expecting('move standby', FAILS_OVER)),
+  caseOf(
+    'crash',
+    'a primary that crashes is not restarted',
+    expecting('application-kill owner', FAILS_OVER),
+  ),
+  caseOf(
+    'standby-dies',
+    'the primary goes on alone',
+    expecting('power-loss standby stays', GOES_ALONE),
+  ),
+  caseOf(
+    'standby-hangs',
+    'so it does if the standby flushes nothing',
+    expecting('standby-hang standby for 6000', GOES_ALONE),
+  ),
+  caseOf(
+    'restarts',
+    'both servers outlive their daemons',
+    expecting('rolling-restart owner', { moves: false, copies: false }),
+  ),
+  caseOf('blackout', 'all nodes lose power, and the archive has every row', async (round) => {
+    round.site.checksArchive = true;
+    await schedule('blackout owner for 1000')(round);
+  }),
+  caseOf(
+    'isolate',
+    'a primary that is cut off acknowledges nothing',
+    expecting('isolate owner stays', FAILS_OVER),
+    REPLICATED_ON_THREE,
+  ),
+  caseOf(
+    'disk-hangs',
+    'a primary whose disk hangs makes way',
+    expecting('storage-cut owner stays', FAILS_OVER),
+    REPLICATED_ON_THREE,
+  ),
+];
