@@ -7,7 +7,7 @@
  * All sides get the same tuning:
  * - `postgresql` leaves the database and the cluster manager at their defaults.
  * - `postgresql-tuned` gives each database the WAL limit of Holdfast's recipe, and each peer its shortest timeouts.
- * - `postgresql-sync` has those timeouts, the database's defaults, and one synchronous standby. The third node only votes.
+ * - `postgresql-sync` has those timeouts, the database's defaults, and one synchronous standby. Node 3 only votes.
  */
 
 import { renameSync } from 'node:fs';
