@@ -49,8 +49,8 @@ const FINISH = `${WRITE_WHOLE}; cd "$0" && rm -rf recovery.signal pg_replslot/* 
 /** The login is bound to the TLS channel, so the certificate needs no authority. */
 export function connectionOf({ host, place }: Pick<Copy, 'host' | 'place'>, name: string): string {
   const login = `user=${ROLE} dbname=postgres sslmode=require channel_binding=require gssencmode=disable`;
-  // A file root.crt in the user's home would otherwise have to sign the certificate.
-  const trust = 'sslrootcert=/dev/null/none';
+  // libpq would otherwise look for certificates in a home directory, which may be root's.
+  const trust = 'sslrootcert=/dev/null/none sslcert=/dev/null/none';
   const patience = 'connect_timeout=5 keepalives_idle=5 keepalives_interval=2 keepalives_count=5';
   return `host=${host} port=${place.site.port} ${login} ${trust} ${patience} application_name=${name}`;
 }
