@@ -99,6 +99,7 @@ down keeps its new definition. --rollback restores the previous one.`,
 command lists the recipes. On a terminal, it asks for missing values.
 
   holdfast recipe redis --disk naa.6001405… --address 192.0.2.10/24 > redis.yaml
+  holdfast recipe postgresql --replicated node1,node2 --address 192.0.2.10/24
   holdfast recipe postgresql --mirror node1=/dev/vdb,node2=/dev/vdb --address 192.0.2.10/24
   holdfast recipe postgresql --mirror node1=/dev/vdb,node2=/dev/vdb --routed 10.0.1.50,10.0.2.50`,
   'group import': `Reads cib.xml, or the output of \`pcs cluster cib\` or \`crm configure show\`; - means stdin.
@@ -114,7 +115,8 @@ pass share one row; --json has their details. The exit status is 1 if a check fa
 
 To test a virtual MAC, the command sends a few frames from a second MAC address. A switch with port
 security may then shut the port down. For a mirror, the command loads the kernel modules, and reads
-the label of this node's leg. It changes nothing else.`,
+the label of this node's leg. For a replicated database, it connects to the other node's server.
+It changes nothing else.`,
   timeline: `Draws one bar for each phase of a failover. The clocks of two nodes are never compared: the first
 phase on another node is drawn where the previous phase ended. For a volume, the chart shows the
 recovery after a node was expelled.
@@ -188,11 +190,16 @@ data to the mirror, empty that disk, and add it with \`holdfast mirror replace\`
 If the command is interrupted, the group stays in maintenance; repeat the command. It formats only
 an empty mirror, or with --force the mirror of a group that has never been served.
 
+For a \`replicated\` resource, nothing is formatted. The node whose directory holds a database is
+the source; without one, the first start creates it. The other data directory must be empty, or
+hold a standby of that database. No server may run on either of them.
+
   holdfast mirror create shop`,
   'mirror replace': `The new disk must be empty, and at least as large as the mirror. It gets a full copy from
 the other leg, which must be current. If the group runs on NODE, move it first. Also use this
 after \`holdfast join --replace\`, if the new machine has a new disk. To put the leg on another node,
-first change \`legs\` with \`holdfast apply\`.
+first change \`legs\` with \`holdfast apply\`. For a \`replicated\` resource, mount the new disk at
+the same directory, or change \`nodes\`.
 
   holdfast mirror replace shop node2 --device /dev/disk/by-id/virtio-new`,
   'mirror verify': `Reads both legs completely. The exit status is 1 if they differ and you have not passed --repair.
@@ -205,6 +212,9 @@ is overwritten. Use this command if the current leg is lost for good, or if you 
 snapshots of both legs. After \`holdfast cluster recover\` or \`holdfast cluster restore\`, use it for
 the node that ran the group last. The command refuses while the other leg is current
 and readable. It asks before it does anything; in a script, pass --yes.
+
+For a \`replicated\` resource, also use it after a restore or a major upgrade on NODE. While the group
+is stopped, the other leg may then be current.
 
   holdfast mirror trust shop node2 --because 'node1 has burnt'`,
   'mirror delete': `Makes the cluster forget the mirror, so that \`holdfast mirror create\` accepts its name again. Use

@@ -93,7 +93,7 @@ function addNouns(program: Command, act: Act): void {
     ['member', 'Change the role of a node, or remove it', addMember],
     ['cluster', 'Tasks for the whole cluster, and disaster recovery', addCluster],
     ['disk', 'List, test and prepare the shared disks', addDisk],
-    ['mirror', 'Create, check and repair a mirrored disk', addMirror],
+    ['mirror', 'Create and repair a mirror or a replicated database', addMirror],
     ['data', 'Accept restored, upgraded or new data for a service', addData],
     ['witness', 'Run or choose the tie-breaker of a two-node cluster', addWitness],
     ['config', 'Check a configuration file', addConfig],
@@ -279,6 +279,12 @@ function addRecipe(program: Command, act: Act): void {
       new Option('--mirror <legs>', 'two local disks instead: node1=/dev/…,node2=/dev/…').conflicts(
         'disk',
       ),
+    )
+    .addOption(
+      new Option('--replicated <nodes>', 'postgresql: a standby instead: node1,node2').conflicts([
+        'disk',
+        'mirror',
+      ]),
     )
     .option('--address <ip/prefix>', "a free address in the clients' network")
     .addOption(
@@ -570,7 +576,7 @@ function addMirror(mirror: Command, act: Act): void {
   const load = () => import('./disks/mirror-verbs.ts');
   const resource = ['--resource <name>', 'the mirror, if the group has several'] as const;
   waiting(mirror.command('create <group> [resource]'))
-    .description('make a mirror of two empty disks, and format it')
+    .description('make a mirror of two empty disks, or a replicated database')
     .option('--one-leg', "use only this node's disk; `mirror replace` adds the other one")
     .option('--no-format', 'leave the group in maintenance, to format the mirror by hand')
     .option('--force', 'overwrite what an interrupted `mirror create` has formatted')

@@ -153,6 +153,11 @@ export function legDevices({ type, parameters }: ResourceDefinition): ReadonlyMa
   );
 }
 
+/** The parameter that names the two nodes. */
+export function placesKey(resource: ResourceDefinition): 'nodes' | 'legs' {
+  return isReplicated(resource) ? 'nodes' : 'legs';
+}
+
 /** The optional parameters of a mirror. Null: the definition leaves it out. */
 export function mirrorSettings({ parameters }: ResourceDefinition) {
   const { interconnect, 'before-copy': beforeCopy, encrypt } = parameters;

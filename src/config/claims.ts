@@ -9,6 +9,7 @@ import {
 import { conflictsBetween, conflictText } from '../cluster/claims/conflicts.ts';
 import type { GroupDefinition, Member, VolumeDefinition } from '../cluster/definition.ts';
 import type { Fault, Path } from './fault.ts';
+import { portClashes } from './replicated.ts';
 import { glance } from './resources.ts';
 import { listAt, textAt } from './shape.ts';
 import type { Source } from './source.ts';
@@ -30,6 +31,10 @@ export function checkClaims(
     ...groups.flatMap(claimsOfGroup),
     ...volumes.flatMap(claimsOfVolume),
   ];
+  const report = (path: Path, detail: string, remedy: string): void => {
+    if (severity === 'error') source.error('DUPLICATE_ADDRESS', path, detail, remedy);
+    else source.warn(path, detail, remedy);
+  };
   // Each conflict comes twice, first with the earlier claim as `held`.
   const seen = new Set<Claim>();
   for (const conflict of conflictsBetween(claims, claims)) {
@@ -40,8 +45,11 @@ export function checkClaims(
     const path = pathOf(source, wanted);
     const detail = `${conflictText(conflict)} in ${source.lineOf(pathOf(source, held))}`;
     const remedy = `change this ${wanted.kind}, or remove one of the two`;
-    if (severity === 'error') source.error('DUPLICATE_ADDRESS', path, detail, remedy);
-    else source.warn(path, detail, remedy);
+    report(path, detail, remedy);
+  }
+  for (const { group, detail, remedy } of portClashes(groups)) {
+    const index = listAt(source.value, 'groups').findIndex((entry) => glance(entry).name === group);
+    report(['groups', index], detail, remedy);
   }
 }
 

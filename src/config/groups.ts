@@ -21,6 +21,7 @@ import { checkLegs } from './mirror.ts';
 import { checkNfs } from './nfs.ts';
 import { checkOptional } from './optional.ts';
 import { readPolicy } from './policy.ts';
+import { checkReplicated } from './replicated.ts';
 import {
   checkDependencies,
   glance,
@@ -201,6 +202,7 @@ function readResources(
   }
   if (!isSound) return resources;
   checkLegs(source, resources, hosts);
+  if (!checkReplicated(source, resources)) return resources;
   checkNfs(source, resources);
   warnOfEarlyStart(source, resources);
   const fitted = fitServices(source, resources);

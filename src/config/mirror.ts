@@ -1,5 +1,5 @@
 /** Checks the legs of a group's mirrors against the members, and against each other. */
-import { isMirror, legDevices } from '../cluster/mirror.ts';
+import { hasLegs, isMirror, legDevices, placesKey } from '../cluster/mirror.ts';
 import { checkNode } from './members.ts';
 import type { Hosts, PlacedResource } from './resources.ts';
 import type { Source } from './source.ts';
@@ -13,12 +13,14 @@ export function checkLegs(
   const uses = new Uses(source);
   let possibleOwners = owners;
   for (const { path, definition } of resources) {
-    if (!isMirror(definition)) continue;
-    const at = [...path, 'legs'];
+    if (!hasLegs(definition)) continue;
+    const at = [...path, placesKey(definition)];
     const devices = legDevices(definition);
     for (const [node, device] of devices) {
-      if (!checkNode(source, [...at, node], node, nodes)) return;
-      uses.use('DUPLICATE_ADDRESS', 'disk', `${device} of ${node}`, [...at, node]);
+      const place = isMirror(definition) ? [...at, node] : (source.indexOf(at, node) ?? at);
+      if (!checkNode(source, place, node, nodes)) return;
+      if (isMirror(definition))
+        uses.use('DUPLICATE_ADDRESS', 'disk', `${device} of ${node}`, place);
     }
     possibleOwners = possibleOwners?.filter((node) => devices.has(node)) ?? null;
     if (possibleOwners?.length !== 0) continue;

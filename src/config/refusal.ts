@@ -13,6 +13,7 @@ import { MANIFESTS } from '../resources/manifests.ts';
 import { asWritten } from '../resources/programs/values.ts';
 import { VOLUME_DISK } from '../resources/storage/disk/manifest.ts';
 import { committedPowerSchema } from '../resources/storage/power-fence/agent.ts';
+import { misfitsOfReplicated } from './replicated.ts';
 
 /** Names the first resource that its agent would refuse, and why. Null if there is none. */
 export function refusalOf({ group, resources }: GroupDefinition): string | null {
@@ -20,7 +21,8 @@ export function refusalOf({ group, resources }: GroupDefinition): string | null 
     const why = whyRefused(resource, resources);
     if (why !== null) return `group ${group}, resource ${resource.name}: ${why}`;
   }
-  return null;
+  const [misfit] = misfitsOfReplicated(resources);
+  return misfit === undefined ? null : `group ${group}: ${misfit.detail}`;
 }
 
 export function refusalOfVolume({ volume, disk, filesystem }: VolumeDefinition): string | null {

@@ -1,4 +1,5 @@
 /** `holdfast disk grow` asks the owner of a group to grow its storage, and prints each layer when it is done. */
+import { isReplicated } from '../../cluster/mirror.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import { isComposite } from '../../lib/equal.ts';
 import { HoldfastError, hasCode } from '../../lib/error.ts';
@@ -32,6 +33,14 @@ export async function growDisks(
   }));
   if (!context.json) context.print(ofMirrors.map(lineOf));
   const hasLayers = known?.definition.resources.some((each) => namesBelow(each).length > 0);
+  const copied = known?.definition.resources.find(
+    (each) =>
+      isReplicated(each) && (each.name === options.resource || !(hasLayers || mirrors.length > 0)),
+  );
+  if (copied !== undefined) {
+    const detail = `${copied.name} is a directory; enlarge its file system on each node`;
+    throw new HoldfastError('GROW_IMPOSSIBLE', { detail });
+  }
   const answer =
     mirrors.length > 0 && !hasLayers ? null : await growLayers(context, group, options);
   const { node, steps: ofLayers = [], notRescanned = [] } = answer?.data ?? {};

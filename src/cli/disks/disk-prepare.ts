@@ -8,7 +8,7 @@ import {
   isSharedDisk,
   type ResourceDefinition,
 } from '../../cluster/definition.ts';
-import { isMirror } from '../../cluster/mirror.ts';
+import { isMirror, isReplicated } from '../../cluster/mirror.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
 import { checkGroupsFile } from '../../config/groups-file.ts';
 import { readConfigText } from '../../config/source.ts';
@@ -50,6 +50,10 @@ export async function prepareDisks(
   if (resources.some(isMirror))
     throw usage(
       `${group} has a mirror; apply the file, and then format it with \`holdfast mirror create ${group}\``,
+    );
+  if (resources.some(isReplicated) && !resources.some(isSharedDisk))
+    throw usage(
+      `${group} has no disk to format; apply the file, and then run \`holdfast mirror create ${group}\``,
     );
   const steps = planStack(resources);
   const plan = steps.map(({ resource, makes }) => `${resource.name}: ${makes}`);

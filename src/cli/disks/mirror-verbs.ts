@@ -37,9 +37,10 @@ export async function replace(
   const input = { group, resource, node, device };
   const answer = await context.client.call('replaceLeg', input);
   const { legs, source, dataBytes, isReplicated } = answer.data;
+  const content = isReplicated ? 'the database' : sizeText(dataBytes);
   return printResult(context, answer, [
     `${legs[node]} is the new leg of ${node}; an earlier disk is no longer used`,
-    `${source} copies ${isReplicated ? 'the database' : sizeText(dataBytes)} to it; \`holdfast status\` shows the progress`,
+    `${source} copies ${content} to it; \`holdfast status\` shows the progress`,
     ...(device === undefined ? [] : [`write this path into \`legs\` in your file of ${group} too`]),
   ]);
 }
@@ -74,11 +75,17 @@ const STATE_TEXTS: Readonly<Record<TrustAnswer['was'], string>> = {
   unknown: 'is unknown to the cluster. It may be old, or the target of an unfinished copy.',
 };
 
+const TEXTS_OF_DATABASE: typeof STATE_TEXTS = {
+  ...STATE_TEXTS,
+  incomplete: 'has been the target of an unfinished copy, so check its data.',
+  'rolled-back': 'has been restored or upgraded. It is damaged if that is still under way.',
+};
+
 function consequencesOf(answer: TrustAnswer): Lines {
-  const { source, legs, was } = answer;
+  const { source, legs, was, isReplicated } = answer;
   const other = otherNode(answer);
   return [
-    `${legs[source]} on ${source} ${STATE_TEXTS[was]}`,
+    `${legs[source]} on ${source} ${(isReplicated ? TEXTS_OF_DATABASE : STATE_TEXTS)[was]}`,
     `All writes that only the leg of ${other} has are lost for good, because that leg is overwritten.`,
   ];
 }
@@ -126,7 +133,7 @@ export async function deleteMirror(
     const { data } = await context.client.call('deleteMirror', { group, resource });
     await confirm(group, `Delete ${group}/${data.resource}?`, [
       'The cluster forgets which disks are the legs of this mirror, and which of them are current.',
-      `${group} then no longer starts on their data. If only a path in \`legs\` is wrong, correct it instead.`,
+      `${group} then no longer starts on their data. If only a path in the definition is wrong, correct it instead.`,
     ]);
   }
   const answer = await context.client.call('deleteMirror', { group, resource, yes: true });

@@ -48,6 +48,7 @@ import {
 import { examineMirrors } from './mirrors.ts';
 import { checkAddresses, checkMetrics, checkMtu, examineNetwork, metricsFacts } from './network.ts';
 import { examinePrerequisites } from './prerequisites.ts';
+import { examineReplicated } from './replicated.ts';
 import { examineVirtualMacs } from './virtual-mac.ts';
 import { examineVolumes } from './volumes.ts';
 
@@ -146,6 +147,7 @@ async function examine(
     ...checkAddresses({ floating, arpIgnore: arpIgnore === null ? null : Number(arpIgnore) }),
     ...(await examinePrerequisites(defined, status)),
     ...(await examineDisks(defined, status)),
+    ...(defined === null ? [] : await examineReplicated(defined, members)),
     ...(defined === null ? [] : await examineVolumes(defined, members, status)),
   ];
   if (config === null) return general;

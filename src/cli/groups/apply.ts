@@ -1,7 +1,7 @@
 /** `holdfast apply` changes groups, volumes and the cluster's settings. It prints the changes before it makes them. */
 
 import { editText } from '../../cluster/edit.ts';
-import { isMirror, uncreatedMirrors } from '../../cluster/mirror.ts';
+import { hasLegs, uncreatedMirrors } from '../../cluster/mirror.ts';
 import { checkGroupsFile, type WantedGroups } from '../../config/groups-file.ts';
 import { valueAt } from '../../config/shape.ts';
 import { readConfigText, Source } from '../../config/source.ts';
@@ -60,7 +60,7 @@ export async function apply(
 
 /** These groups cannot start before `holdfast mirror create`. */
 async function withUncreatedMirrors(context: CommandContext, { groups }: WantedGroups) {
-  if (!groups.some(({ resources }) => resources.some(isMirror))) return [];
+  if (!groups.some(({ resources }) => resources.some(hasLegs))) return [];
   const state = await stateOf(context);
   return groups
     .filter((definition) => uncreatedMirrors(state, definition).length > 0)

@@ -15,6 +15,7 @@ export type RecipeOptions = Partial<
     readonly clients?: readonly string[] | undefined;
     readonly disk?: string | undefined;
     readonly mirror?: string;
+    readonly replicated?: string;
     readonly address?: string;
     readonly routed?: string;
   };
@@ -55,11 +56,13 @@ async function choose(
     throw usage('only the recipe `container` takes --image');
   if (!chosen.needsClients && options.clients !== undefined)
     throw usage('only the recipe `nfs` takes --clients');
+  if (chosen !== RECIPES.get('postgresql') && options.replicated !== undefined)
+    throw usage('only the recipe `postgresql` takes --replicated; other servers need --mirror');
   const directory = word(options.directory ?? chosen.directory ?? `/srv/${group}`);
   if (directory !== (chosen.directory ?? directory))
     throw usage(`this service needs ${chosen.directory}; leave out --directory`);
   expectAnswers({
-    '--disk': options.disk ?? options.mirror,
+    '--disk': options.disk ?? options.mirror ?? options.replicated,
     '--address': options.address ?? options.routed,
     ...(hasImage ? { '--image': options.image } : {}),
     ...(chosen.needsClients ? { '--clients': options.clients } : {}),
@@ -97,7 +100,16 @@ async function choose(
   };
 }
 
-async function chooseStorage({ disk, mirror }: RecipeOptions): Promise<Choices['storage']> {
+async function chooseStorage({
+  disk,
+  mirror,
+  replicated,
+}: RecipeOptions): Promise<Choices['storage']> {
+  if (replicated !== undefined) {
+    const nodes = listOf(replicated);
+    if (nodes.length !== 2) throw usage('--replicated takes two nodes, such as node1,node2');
+    return { type: 'replicated', nodes: nodes.map((node) => checkName(node)) };
+  }
   if (mirror === undefined) {
     const identity = await answer(disk, 'Identity of the shared disk', JSON.stringify);
     return { type: 'disk', identity };

@@ -6,7 +6,8 @@ export type Choices = {
   /** The identity is in quotes, and the legs are a map in YAML. */
   readonly storage:
     | { readonly type: 'disk'; readonly identity: string }
-    | { readonly type: 'mirror'; readonly legs: string };
+    | { readonly type: 'mirror'; readonly legs: string }
+    | { readonly type: 'replicated'; readonly nodes: readonly string[] };
   /** `shared`: one address with its prefix length. `routed`: one for each node, without it. */
   readonly network: { readonly kind: 'shared' | 'routed'; readonly addresses: readonly string[] };
   /** Undefined: the device that has the address's network. */
@@ -14,7 +15,7 @@ export type Choices = {
   readonly virtualMac: boolean;
   /** Why the address is on a virtual MAC, or is not. */
   readonly macReason: string;
-  /** The mount point. */
+  /** The mount point, or the replicated directory. */
   readonly directory: string;
   readonly image: string;
   readonly engine: string;
@@ -57,11 +58,16 @@ export type Recipe = {
 /** Of PostgreSQL. */
 export const RECOVERY_TIME = '20s';
 
+const LIMITED_RECOVERY = [
+  '  # Limits the crash recovery in a failover. A longer time, or none, allows more writes per second.',
+  `  recovery-time: ${RECOVERY_TIME}`,
+];
+
 export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
   Object.entries<Recipe>({
     postgresql: {
       about: 'A PostgreSQL database',
-      write: ({ data, run, network }) => ({
+      write: ({ data, run, network, storage }) => ({
         install: 'apt install postgresql && systemctl disable --now postgresql',
         notes: [
           `The first start creates the database. Its settings are in ${data}. Set a password on the owner:`,
@@ -75,8 +81,7 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
         afterAddress: [
           '- type: postgresql',
           `  directory: ${data}`,
-          '  # Limits the crash recovery in a failover. A longer time, or none, allows more writes per second.',
-          `  recovery-time: ${RECOVERY_TIME}`,
+          ...(storage.type === 'replicated' ? [] : LIMITED_RECOVERY),
         ],
       }),
     },
@@ -198,6 +203,17 @@ function volumeLines(data: string, volumes: readonly string[]): readonly string[
   ];
 }
 
+function storageLines({ storage, directory }: Choices, ofFilesystem: string): readonly string[] {
+  if (storage.type === 'replicated')
+    return [`- { type: replicated, directory: ${directory}, nodes: ${quoted(storage.nodes)} }`];
+  return [
+    storage.type === 'disk'
+      ? `- { type: disk, identity: ${storage.identity} }`
+      : `- { type: mirror, legs: ${storage.legs} }`,
+    `- { type: filesystem, directory: ${directory}${ofFilesystem} }`,
+  ];
+}
+
 function quoted(words: readonly string[]): string {
   return `[${words.map((word) => JSON.stringify(word)).join(', ')}]`;
 }
@@ -227,14 +243,16 @@ export function groupsFile(name: string, recipe: Recipe, choices: Choices): stri
       'Both disks must be empty. After `holdfast apply`, run this once on a node with a leg:',
       `  holdfast mirror create ${group}`,
     );
+  if (storage.type === 'replicated')
+    header.push(
+      "Open the database's port between the two nodes. After `holdfast apply`, run this once:",
+      `  holdfast mirror create ${group}`,
+    );
   if (isRouted) header.push(...BEHIND_BALANCER);
   const choice = `# ${virtualMac ? 'With' : 'Without'} a virtual MAC, because ${macReason}.`;
   const onDevice = device === undefined || virtualMac ? '' : `, device: "${device}"`;
   const resources = [
-    storage.type === 'disk'
-      ? `- { type: disk, identity: ${storage.identity} }`
-      : `- { type: mirror, legs: ${storage.legs} }`,
-    `- { type: filesystem, directory: ${directory}${ofFilesystem} }`,
+    ...storageLines(choices, ofFilesystem),
     ...(device === undefined || isRouted ? [] : [choice.replace(/\s+/g, ' ')]),
     ...(virtualMac ? [`- { type: virtual-mac, parent: "${device}" }`] : []),
     ...(own.beforeAddress ?? []),

@@ -3,9 +3,9 @@ import type { ProblemTable } from './table.ts';
 
 export const MIRROR = {
   MIRROR_NOT_CREATED: {
-    cause: 'the disks of this mirror have no labels that the cluster knows',
+    cause: 'the legs of this resource have no labels that the cluster knows',
     remedy:
-      'for empty disks, run `holdfast mirror create GROUP`; for former legs, `holdfast mirror trust GROUP NODE`',
+      'run `holdfast mirror create GROUP`; for former legs, `holdfast mirror trust GROUP NODE`',
   },
   MIRROR_EXISTS: {
     cause: 'this mirror is created already, and nothing was changed',
@@ -19,9 +19,9 @@ export const MIRROR = {
   },
   MIRROR_DISK_IS_LEG: {
     cause:
-      'a mirror of this cluster uses the disk as a leg, so it gets no new label, and nothing was changed',
+      'this cluster uses the disk or directory as a leg, so it gets no new label, and nothing was changed',
     remedy:
-      'check the path; if disks were exchanged, put each one back, or correct its path in `legs`',
+      'check the path; if disks were exchanged, put each one back, or correct its path in the definition',
   },
   MIRROR_DISK_UNFIT: {
     cause:
@@ -31,7 +31,7 @@ export const MIRROR = {
   },
   MIRROR_NO_LEG: {
     cause: 'the node has no leg of this mirror',
-    remedy: 'only the two nodes in `legs` can run the group',
+    remedy: 'only the two nodes in `legs` or `nodes` can run the group',
   },
   MIRROR_LEG_STALE: {
     cause: 'the leg of this node may lack acknowledged writes, so it must not serve',
@@ -41,7 +41,7 @@ export const MIRROR = {
   MIRROR_LEG_INCOMPLETE: {
     cause: 'a copy to this leg has not ended, so it holds a mixture of old and new data',
     remedy:
-      'bring back the other leg; if it is lost, restore a backup, or add `--incomplete` and check the file system',
+      'bring back the other leg; if it is lost, restore a backup, or add `--incomplete` and check the data',
   },
   MIRROR_TRUST_NEEDLESS: {
     cause: 'the other leg is current and readable, so no write has to be given up',
@@ -139,8 +139,8 @@ export const MIRROR = {
       'wait for the copy; for a lost system, use `holdfast invite --replace`; for a lost disk, `holdfast mirror trust`',
   },
   MIRROR_NO_DISK: {
-    cause: 'the mirror has only one leg, because no disk of this node has its label',
-    remedy: 'empty the disk that `legs` names, and run `holdfast mirror replace GROUP NODE`',
+    cause: 'the mirror has only one leg, because no disk or directory of this node has its label',
+    remedy: 'empty the disk or the data directory, and run `holdfast mirror replace GROUP NODE`',
   },
   MIRROR_DEVICE_OPEN: {
     cause:
@@ -159,7 +159,7 @@ export const MIRROR = {
       'the message names what the copy waits for; see also `journalctl -u holdfast` on the other node',
   },
   MIRROR_BUSY: {
-    cause: 'the other node cannot export its leg yet',
+    cause: 'the other node is not ready to pair yet',
     remedy: 'nothing to do; Holdfast asks again',
   },
 } as const satisfies ProblemTable;

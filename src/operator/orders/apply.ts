@@ -14,6 +14,7 @@ import { changeInterconnect } from './interconnect-change.ts';
 import { checkInterconnects, checkOwnersLegs } from './mirror-commands.ts';
 import { setMode } from './modes.ts';
 import { order } from './order.ts';
+import { refuseUnfitReplicated } from './replicated-changes.ts';
 import { refuseUnsafeChanges } from './unsafe-changes.ts';
 
 /** A group must stop before it is deleted. If it takes longer, the operator repeats the command. */
@@ -29,6 +30,7 @@ export const apply: Operation<'apply'> = async (context, request, by) => {
   const down = editsAny ? groupsThatAreDown(runtime) : [];
   const planned = changesFor(stateOf(runtime), request, by, down);
   await refuseImpossible(runtime, planned);
+  refuseUnfitReplicated(stateOf(runtime), planned);
   await refuseSecondNames(
     context,
     planned.map(({ command }) => command),

@@ -23,6 +23,7 @@ import {
   mirrorSettings,
   mirrorWithId,
   NO_DISK,
+  placesKey,
 } from '../../cluster/mirror.ts';
 import { whyRolledBack } from '../../cluster/mirror-generation.ts';
 import { groupOf, memberOf } from '../../cluster/queries.ts';
@@ -50,7 +51,6 @@ import {
   otherPlace,
   type Place,
   placeOf,
-  placesKey,
   preferredNode,
   refuse,
   type Subject,
@@ -253,7 +253,7 @@ export class MirrorCommands {
     const subject = await this.#find(request);
     const { name } = subject;
     if (isReplicated(subject.resource)) {
-      const detail = `the files of a primary and of its standby always differ, so ${mirrorKey(name)} cannot be compared; use pg_amcheck`;
+      const detail = `a standby's files always differ from its primary's; check ${name.group} with pg_amcheck`;
       throw new HoldfastError('USAGE', { detail });
     }
     const mirror = createdMirror(subject);
@@ -369,7 +369,7 @@ export async function checkOwnersLegs(
       const detail = `${name} runs on the leg of ${node}, which \`${placesKey(resource)}\` no longer names; move or stop it first`;
       throw new HoldfastError('GROUP_OWNED', { detail });
     }
-    // Another `directory` restarts the group, and that start checks the label.
+    // `replicated-changes.ts` judges another `directory`.
     if (isReplicated(resource)) continue;
     const place = { node, device };
     const { label } = await readDisk(cluster, { state, name: mirrorName }, place);

@@ -1,10 +1,9 @@
-/** What the commands for a mirror and for a replicated database share: the resource that a request means, and its legs. */
+/** What the commands for mirrors and for replicated databases share: the resource of a request, and its legs. */
 import { apply } from '../../cluster/apply/apply.ts';
 import type { Command } from '../../cluster/command.ts';
 import type { GroupDefinition, ResourceDefinition } from '../../cluster/definition.ts';
 import {
   hasLegs,
-  isReplicated,
   legDevices,
   type MirrorName,
   type MirrorState,
@@ -12,6 +11,7 @@ import {
   mirrorNameOf,
   mirrorOf,
   mirrorWithId,
+  placesKey,
 } from '../../cluster/mirror.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
 import { groupOf } from '../../cluster/queries.ts';
@@ -72,11 +72,6 @@ export function subjectOf(
     devices: legDevices(resource),
     mirror: mirrorOf(state, name),
   };
-}
-
-/** The parameter that names the two nodes. */
-export function placesKey(resource: ResourceDefinition): 'nodes' | 'legs' {
-  return isReplicated(resource) ? 'nodes' : 'legs';
 }
 
 export function textOf({ node, device }: Place): string {

@@ -1,6 +1,6 @@
 /**
- * `mirror create`, `replace` and `trust` for a replicated database. A label allows a copy to overwrite its directory, so
- * only a directory without data of its own gets one, apart from that of the first primary.
+ * `mirror create`, `replace` and `trust` for a replicated database. A label allows a copy to overwrite its directory,
+ * so only a directory without data of its own gets one, apart from that of the first primary.
  *
  * The order of the steps is that of `mirror-commands.ts`. Reference: src/replica/README.md.
  */

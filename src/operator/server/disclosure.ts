@@ -5,6 +5,7 @@
  * searched here: the agents hide the values that they know (`lib/secrets.ts`).
  */
 import type { GroupDefinition } from '../../cluster/definition.ts';
+import { hasLegs } from '../../cluster/mirror.ts';
 import { HIDDEN } from '../../lib/secrets.ts';
 import type { Access } from './access.ts';
 
@@ -22,9 +23,9 @@ export function hasHiddenValues({ resources }: Pick<GroupDefinition, 'resources'
 /** A replacer for JSON.stringify. */
 function withoutValues(this: { readonly type?: unknown }, key: string, value: unknown): unknown {
   if (key !== 'parameters' || typeof value !== 'object' || value === null) return value;
-  // A `volume` has only a name. `holdfast cluster plan` needs that, and the legs of a `mirror`.
+  // A `volume` has only a name. `holdfast cluster plan` needs that, and the nodes of the legs.
   if (Array.isArray(value) || this.type === 'volume') return value;
-  const isShown = (name: string) => this.type === 'mirror' && name !== 'before-copy';
+  const isShown = (name: string) => hasLegs({ type: String(this.type) }) && name !== 'before-copy';
   return Object.fromEntries(
     Object.entries(value).map(([name, child]) => [
       name,

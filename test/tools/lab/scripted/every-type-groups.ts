@@ -158,6 +158,15 @@ export const TRIALS: readonly Trial[] = [
       mounted('mirror'),
     ],
   },
+  {
+    name: 'replicated',
+    on: 'node2',
+    resources: [
+      { type: 'replicated', directory: '/srv/replicated', nodes: ['node1', 'node2'] },
+      address(109),
+      { type: 'postgresql', directory: '/srv/replicated/data', port: 5433 },
+    ],
+  },
 ];
 
 export const resourcesOf = (trial: Trial, identity: string): readonly Resource[] =>

@@ -6,10 +6,12 @@
  * is the mirror's other leg.
  * At the end, an application forks without end. The sabotage `strict-unit` forbids modules and AppArmor profiles.
  */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { packageVersion } from '../../../../config/package/bundle.ts';
+import { hasLegs } from '../../../../src/cluster/mirror.ts';
 import type { ClusterStatus } from '../../../../src/operator/api/operator.ts';
 import type { GroupStatus } from '../../../../src/operator/api/schemas.ts';
 import { busyboxImage } from '../../../resources/support/busybox-image.ts';
@@ -184,7 +186,8 @@ async function startEach(
     };
     writeFileSync(join(node.share, 'group.yaml'), stringify(file));
     await attempt(story, node, 'holdfast apply --no-wait -f /lab/group.yaml');
-    if (trial.name === 'mirror') await attempt(story, node, 'holdfast mirror create mirror');
+    if (trial.resources.some(hasLegs))
+      await attempt(story, node, `holdfast mirror create ${trial.name}`);
     if (await checkStart(story, node, trial)) served.push(trial.name);
     // Its retries would take the CPU from the next groups.
     else await node.exec(`holdfast stop --no-wait ${trial.name}`, LIMIT_MS);
@@ -194,7 +197,7 @@ async function startEach(
 
 const definitionOf = (trial: Trial, identity: string) => ({
   name: trial.name,
-  ...(trial.name === 'mirror' ? { preferred: [trial.on] } : { only: [trial.on] }),
+  ...(trial.resources.some(hasLegs) ? { preferred: [trial.on] } : { only: [trial.on] }),
   resources: resourcesOf(trial, identity).map((resource) => ({ ...resource, ...PATIENT })),
 });
 
