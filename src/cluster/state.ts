@@ -416,6 +416,8 @@ export const historyEntrySchema = fields({
   defined: revisionSchema.optional(),
   /** Only in `serving`: the epoch runs the group only up to this resource, and answers no client. */
   upTo: name.optional(),
+  /** Only in `fenced` and the events of a mirror: the resource is a replicated database. */
+  isReplicated: z.literal(true).optional(),
   /** Only in `returned`: how long the machine was silent. */
   silentMs: counter.optional(),
   /** Only in `repair`. */

@@ -150,7 +150,7 @@ export const heartbeatSchema = z.object({
   leftovers: list(leftoverSchema).optional(),
   /** Only for operators: through this path, another user can change the sender's own files. */
   exposed: name.optional(),
-  /** Only for operators: the first few mirrors of the sender that are not redundant. */
+  /** Only for operators: the first few mirrors of the sender that are not redundant, or that have a lag. */
   mirrors: list(mirrorReportSchema).optional(),
   /** The code of the problem that the sender has with the witness. */
   witnessProblem: id.optional(),

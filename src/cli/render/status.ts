@@ -242,7 +242,7 @@ function detail(terminal: Terminal, status: GroupStatus, alerts: readonly Alert[
     ...(isBehind ? [`epoch ${local.epoch} is still ${local.state} on this node`] : []),
     ...mirrors.map((mirror) => `legs of ${mirror.resource}: ${mirrorText(mirror)}`),
     ...objectionNotes(status, isTold),
-    ...(status.failoverEstimate ? [estimateText(status.failoverEstimate)] : []),
+    ...(status.failoverEstimate ? [estimateText(status.failoverEstimate, mirrors)] : []),
   ];
   const indented = { ...bounded(terminal), width: bounded(terminal).width - 2 };
   return [

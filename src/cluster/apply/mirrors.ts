@@ -275,11 +275,16 @@ export const trustLeg: GroupRule<'mirror-trust'> = (state, group, command) => {
 /** The name becomes free for a new mirror. The disks keep their labels, so `mirror-trust` can undo this. */
 export const deleteMirror: GroupRule<'mirror-delete'> = (state, group, command) => {
   const key = mirrorKey(command);
-  if (mirrorOf(state, command)?.id !== command.id) return refuse('MIRROR_CHANGED', key);
+  const mirror = mirrorOf(state, command);
+  if (mirror?.id !== command.id) return refuse('MIRROR_CHANGED', key);
   if (group.owner !== null) return refuse('GROUP_OWNED', `${group.owner} owns ${command.group}`);
   const after = { ...state, mirrors: without(state.mirrors ?? {}, key) };
   const detail = `${command.resource}, by ${command.by}`;
-  return acceptGroup(after, { ...group, failures: [] }, { event: 'mirror-deleted', detail });
+  return acceptGroup(
+    after,
+    { ...group, failures: [] },
+    { event: 'mirror-deleted', detail, ...kindOf(mirror) },
+  );
 };
 
 /** These nodes have left the cluster, or the log may be older than their disks. */
@@ -349,7 +354,12 @@ function change(
   const after = { ...state, mirrors: { ...state.mirrors, [mirrorKey(command)]: mirror } };
   if (line === null) return acceptGroup(after, group);
   const detail = `${command.resource}, ${line.detail}`;
-  return acceptGroup(after, group, { ...line, node: command.node, detail });
+  return acceptGroup(after, group, { ...line, node: command.node, detail, ...kindOf(mirror) });
+}
+
+/** The history has other words for a replicated database. */
+function kindOf({ isReplicated }: MirrorState): Pick<HistoryEntry, 'isReplicated'> {
+  return isReplicated ? { isReplicated } : {};
 }
 
 function pairingEnded(command: Paired): ApplyResult {

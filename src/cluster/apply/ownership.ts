@@ -14,7 +14,7 @@ import { withServedData } from '../data-past.ts';
 import { namesOf } from '../dependencies.ts';
 import { clashFor } from '../initiators.ts';
 import { withIssuedKey } from '../issued-keys.ts';
-import { mirrorObjection } from '../mirror.ts';
+import { isReplicated, mirrorObjection } from '../mirror.ts';
 import { withServedAddresses } from '../new-addresses.ts';
 import { hasPowerFence, powerDutyOf, powerTargets } from '../power-duty.ts';
 import { afterCleanStop, inNextEpoch } from '../predecessor.ts';
@@ -125,12 +125,18 @@ export const noteTeardownHash: GroupRule<'teardown-hash'> = (state, group, comma
 export const fenced: GroupRule<'fenced'> = (state, group, command) => {
   const { disk, node } = command;
   if (group.owner !== node) return notOwner(command);
-  if (!group.definition.resources.some((resource) => resource.name === disk)) {
+  const resource = group.definition.resources.find(({ name }) => name === disk);
+  if (resource === undefined) {
     return refuse('INVALID_DEFINITION', `group ${command.group} has no disk ${disk}`);
   }
   if (lookup(group.fencedEpoch, disk) === group.epoch) return acceptGroup(state, group);
   const fencedEpoch = { ...group.fencedEpoch, [disk]: group.epoch };
-  return acceptGroup(state, { ...group, fencedEpoch }, { event: 'fenced', node, detail: disk });
+  const kind = isReplicated(resource) && ({ isReplicated: true } as const);
+  return acceptGroup(
+    state,
+    { ...group, fencedEpoch },
+    { event: 'fenced', node, detail: disk, ...kind },
+  );
 };
 
 /** The owner's power fence has succeeded. From now on, its machine is the target (`power-duty.ts`). */

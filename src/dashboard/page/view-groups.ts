@@ -1,7 +1,7 @@
 /** One line for each group. An open group also shows its resources, its measured times and its log. */
 import type { GroupStatus, MirrorStatus } from '../../operator/api/operator.ts';
 import { estimateText, servedSinceText } from '../../operator/explain/entry.ts';
-import { mirrorText } from '../../operator/explain/mirror-text.ts';
+import { mirrorText, STEADY_LAG } from '../../operator/explain/mirror-text.ts';
 import { servesClients } from '../../operator/explain/problem-line.ts';
 import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
 import type { Facts } from './facts.ts';
@@ -68,8 +68,14 @@ export function groupsView(facts: Facts, opened: ReadonlyMap<string, string>): r
 }
 
 function mirrorLine(mirror: MirrorStatus): Child {
-  const text = `legs of ${mirror.resource}: ${mirrorText(mirror)}`;
-  return h('div', { class: 'legs' }, mark(MIRROR_TONES[mirror.state], text));
+  const text = `legs of ${mirror.resource}: ${mirrorText(mirror, STEADY_LAG)}`;
+  const tone = MIRROR_TONES[mirror.state];
+  const isStandbyUnwell = mirror.isReplicated && (mirror.isLagging || mirror.problem);
+  return h(
+    'div',
+    { class: 'legs' },
+    mark(tone === 'good' && isStandbyUnwell ? 'warn' : tone, text),
+  );
 }
 
 type Line = Readonly<{
@@ -160,7 +166,7 @@ function insideView(facts: Facts, status: GroupStatus, epoch: string) {
       'Measured times',
       ...failoverView(timelines.data.filter(isOwn), epoch),
       status.failoverEstimate
-        ? h('p', {}, quiet(`Estimate: ${estimateText(status.failoverEstimate)}.`))
+        ? h('p', {}, quiet(`Estimate: ${estimateText(status.failoverEstimate, status.mirrors)}.`))
         : '',
     ),
     part('Log', historyView(history.data.filter(isOwn), group)),

@@ -25,6 +25,10 @@ export const REPLICA = {
     cause: 'the version or the settings of this PostgreSQL allow no standby',
     remedy: 'change what the message names, and restart the database with `holdfast restart`',
   },
+  REPLICA_NO_PRIMARY: {
+    cause: 'a copy needs a running primary, so the other leg stays behind',
+    remedy: 'let the group run on the node with the current leg; the copy then begins by itself',
+  },
   PRIMARY_CRASHED: {
     cause: 'the database has crashed, and its standby serves sooner than a crash recovery would',
     remedy: 'find the cause in `holdfast logs GROUP RESOURCE` on the node where it crashed',

@@ -68,6 +68,11 @@ export function conditionText({
   return [state, code, detail].filter(Boolean).join(': ');
 }
 
+/** Its monitor reports the free space. That of an application may only repeat the code. */
+export function holdsFiles({ type }: { readonly type: string }): boolean {
+  return type === 'filesystem' || type === 'replicated';
+}
+
 /** The status with only some of its groups and volumes, and with the verdict on those. */
 export function narrowed(status: ClusterStatus, part: Partial<Facts>): ClusterStatus {
   const facts = { ...status, ...part };
@@ -283,15 +288,26 @@ function isLostStandby({ candidates }: GroupStatus, node: string, code: string |
  * Each takeover is followed by a short copy. So a leg that is catching up counts as planned, and is told only if that
  * takes long. The text has no progress, because each new text is told again.
  */
-function redundancyAlerts({ group, mirrors = [] }: GroupStatus): Alert[] {
+function redundancyAlerts({ group, served, mirrors = [] }: GroupStatus): Alert[] {
   return mirrors.flatMap((mirror) => {
     const legs = unequalLegs(mirror);
+    if (legs === null && mirror.isReplicated) return served ? standbyAlerts(group, mirror) : [];
     if (legs === null) return clearTextAlerts(group, mirror);
     const cause = mirror.problem ? causeText(mirror.problem) : `${legs.target.node} is catching up`;
     const text = `redundancy lost: only ${legs.source.node} has a current leg of ${group}/${mirror.resource}: ${cause}`;
-    const marks = isCatchingUp(mirror) && { isPlanned: true };
+    const marks = isCatchingUp(mirror) && mirror.problem === undefined && { isPlanned: true };
     return about('group', group)(text, `why ${group}`).map((raised) => ({ ...raised, ...marks }));
   });
+}
+
+/** The standby is current, and can take over. The text has no lag, because that changes with each heartbeat. */
+function standbyAlerts(group: string, { resource, isLagging, problem }: MirrorStatus): Alert[] {
+  const alert = (text: string) =>
+    about('group', group)(`the standby of ${group}/${resource} ${text}`, `why ${group}`);
+  return [
+    ...(isLagging ? alert('lags, so a failover would take longer than recovery-time') : []),
+    ...(problem ? alert(`may have outdated settings: ${causeText(problem)}`) : []),
+  ];
 }
 
 function clearTextAlerts(group: string, { resource, state, problem }: MirrorStatus): Alert[] {
@@ -341,10 +357,12 @@ function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode 
   }
   const ofMirrors = served ? [] : mirrors.flatMap((mirror) => mirrorOutageAlerts(status, mirror));
   if (ofMirrors.length > 0) return [...ofMirrors, ...unusual];
-  const full = resources.find(({ type, code }) => type === 'filesystem' && code === FULL);
+  const full = resources.find((resource) => holdsFiles(resource) && resource.code === FULL);
   if (!served && full !== undefined) {
-    const text = `${group} is not served, and ${full.resource} is full: delete files on ${owner}`;
-    return [...alert(text, `problems ${FULL}`, 'critical'), ...unusual];
+    const [remedy, command] =
+      full.type === 'filesystem' ? ['delete files', `problems ${FULL}`] : ['free space', why];
+    const text = `${group} is not served, and ${full.resource} is full: ${remedy} on ${owner}`;
+    return [...alert(text, command, 'critical'), ...unusual];
   }
   if (!served) {
     const down = critical(outageLine(status, members));

@@ -106,12 +106,13 @@ const failoverEstimate = fields({
   totalMs: millis,
   waitMs: millis.describe('until the old owner counts as dead and silent'),
   takeoverMs: millis.nullable().describe('as the last move or failover took; null: none is known'),
-  recoveryMs: millis.describe('for the log that its databases would replay'),
+  recoveryMs: millis.describe('for the log that its databases, or their standbys, would replay'),
 });
 export type FailoverEstimate = z.infer<typeof failoverEstimate>;
 
 const mirrorStatus = fields({
   resource: name,
+  isReplicated: z.literal(true).optional().describe('the legs are data directories of a database'),
   state: z
     .enum(['redundant', 'pairing', 'copying', 'degraded', 'no-current-leg', 'not-created'])
     .describe(
@@ -126,8 +127,17 @@ const mirrorStatus = fields({
           '`stale`: it has older data; `incomplete`: it is new, or a copy to it has not ended',
         ),
       isNodeAlive: z.boolean(),
+      role: z
+        .enum(['primary', 'standby'])
+        .optional()
+        .describe('of its database server; a standby can take over only if its leg is current'),
     }),
   ),
+  lagBytes: counter.optional().describe('the WAL that the standby has not replayed yet'),
+  isLagging: z
+    .literal(true)
+    .optional()
+    .describe('the standby would need longer than `recovery-time` to replay that WAL'),
   copy: fields({
     doneBytes: counter,
     totalBytes: counter,
@@ -135,7 +145,10 @@ const mirrorStatus = fields({
   }).optional(),
   problem: fields({ node: name, code: text, detail: text })
     .optional()
-    .describe('why no copy runs; with `redundant`, why the link is still in clear text'),
+    .describe(
+      'why no copy runs, or why the last one has failed; with `redundant`, why the link is still in clear text, ' +
+        'or why a standby gets no updates of the settings',
+    ),
   link: fields({
     interconnect: name,
     preferred: name.optional(),

@@ -8,6 +8,7 @@ import type {
   FailoverEstimate,
   GroupStatus,
   MemberStatus,
+  MirrorStatus,
   MountStatus,
   VolumeStatus,
   WitnessStatus,
@@ -36,7 +37,8 @@ export function stoppedText({ group, mode, why }: GroupStatus): string | null {
 const LATE_ENTRY_MS: Millis = 1_000;
 
 export function entryText(entry: HistoryEntry): string {
-  return `${eventText(entry)}${lastServiceText(entry)}`;
+  const text = (entry.isReplicated && replicatedText(entry)) || eventText(entry);
+  return `${text}${lastServiceText(entry)}`;
 }
 
 function lastServiceText({ event, unservedMs, interruption }: HistoryEntry): string {
@@ -45,6 +47,27 @@ function lastServiceText({ event, unservedMs, interruption }: HistoryEntry): str
   if (unservedMs === undefined || unservedMs - (interruption?.lastedMs ?? 0) < LATE_ENTRY_MS)
     return '';
   return `; the outage began ${durationText(unservedMs)} earlier`;
+}
+
+/** Null: the words for a mirror fit a replicated database too. */
+function replicatedText({ event, node, detail }: HistoryEntry): string | null {
+  const more = inParentheses(detail);
+  switch (event) {
+    case 'fenced':
+      return `${node} checked its leg of ${detail}`;
+    case 'mirror-created':
+      return `a replicated database was created, with its first current leg on ${node}${more}`;
+    case 'mirror-synced':
+      return `the standby of ${node} has caught up, and both legs are current${more}`;
+    case 'mirror-forgot':
+      return `${node} has found an old image in its directory${more}`;
+    case 'mirror-replaced':
+      return `${node} got a new directory for its leg${more}`;
+    case 'mirror-deleted':
+      return `the cluster forgot the legs of a replicated database${more}`;
+    default:
+      return null;
+  }
 }
 
 function eventText(entry: HistoryEntry): string {
@@ -308,8 +331,13 @@ export function phasesText(timings: HistoryEntry['timings']): string {
   return timings.map(({ phase, durationMs }) => `${phase} ${durationText(durationMs)}`).join(', ');
 }
 
-export function estimateText({ totalMs, takeoverMs, recoveryMs }: FailoverEstimate): string {
-  const recovery = `with ${durationText(recoveryMs)} of crash recovery`;
+export function estimateText(
+  { totalMs, takeoverMs, recoveryMs }: FailoverEstimate,
+  mirrors: readonly MirrorStatus[] = [],
+): string {
+  const isPromoted = mirrors.some(({ isReplicated }) => isReplicated);
+  const work = isPromoted ? 'replay before the promotion' : 'crash recovery';
+  const recovery = `with ${durationText(recoveryMs)} of ${work}`;
   const unknown = takeoverMs === null ? ', plus the start, which no move has measured lately' : '';
   return `a failover now would take about ${durationText(totalMs)}, ${recovery}${unknown}`;
 }

@@ -187,6 +187,7 @@ function volumeFences(
 
 function fenced({ mirrors = [] }: GroupStatus, entry: HistoryEntry): Sentence {
   const { node, detail: disk } = entry;
+  if (entry.isReplicated) return quoted(entry);
   if (mirrors.some(({ resource }) => resource === disk))
     return proven(entry, `${node} took ${disk} over, and no older epoch can write to its leg.`);
   return proven(entry, `${node} reserved ${disk}, which now refuses writes of older epochs.`);

@@ -2,7 +2,7 @@
 
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { isProblemCode } from '../../lib/error.ts';
-import { PROBLEMS } from '../../lib/problems.ts';
+import { PROBLEMS, type ProblemCode } from '../../lib/problems.ts';
 import type { ClusterStatus, Explanation, MountStatus, Sentence } from '../api/operator.ts';
 import { entryText } from './entry.ts';
 
@@ -57,12 +57,20 @@ export function quorumTrouble({ quorate, why }: ClusterStatus): string {
   return quorate || /^[A-Z_]+: /.test(why) ? why : 'NO_QUORUM';
 }
 
-/** The remedy of each problem code that occurs in the texts. "Nothing to do" counts only if all codes say so. */
-export function remediesIn(texts: readonly string[]): readonly string[] {
+export type Remedies = Readonly<Partial<Record<ProblemCode, string>>>;
+
+/**
+ * The remedy of each problem code that occurs in the texts. "Nothing to do" counts only if all codes say so.
+ *
+ * @param own replaces the usual remedies of some codes
+ */
+export function remediesIn(texts: readonly string[], own: Remedies = {}): readonly string[] {
   const codes = new Set(texts.join(' ').match(/\b[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+\b/g));
   // Its remedy is to read the reason of each node, and `why` shows those.
   codes.delete('NO_ELIGIBLE_NODE');
-  const all = [...codes].filter(isProblemCode).map((code) => `${code}: ${PROBLEMS[code].remedy}`);
+  const all = [...codes]
+    .filter(isProblemCode)
+    .map((code) => `${code}: ${own[code] ?? PROBLEMS[code].remedy}`);
   const tasks = all.filter((text) => !text.includes(': nothing to do'));
   return tasks.length > 0 ? tasks : all;
 }

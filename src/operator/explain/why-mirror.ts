@@ -1,10 +1,40 @@
-/** What `holdfast why GROUP` says about the group's mirrors. */
+/** What `holdfast why GROUP` says about the group's mirrors and replicated databases. */
 import type { GroupStatus, MirrorStatus, Sentence } from '../api/operator.ts';
 import { localTime } from './entry.ts';
-import { type History, NEWEST, now, quoted } from './explanation.ts';
-import { lossOfSource, mirrorText, unequalLegs } from './mirror-text.ts';
+import { type History, NEWEST, now, quoted, type Remedies } from './explanation.ts';
+import { lossOfSource, mediumOf, mirrorText, unequalLegs } from './mirror-text.ts';
 
 type Outage = { readonly answer: readonly string[]; readonly remedies: readonly string[] };
+
+const MORE_SPACE =
+  'free space on its file system, or enlarge that, on both nodes; never delete files of the database by hand';
+/** The usual remedies of these codes are about block devices. */
+const OF_DIRECTORIES: Remedies = {
+  FILESYSTEM_FILLING: MORE_SPACE,
+  FILESYSTEM_FULL: MORE_SPACE,
+  MIRROR_NOT_CREATED: 'run `holdfast mirror create GROUP`',
+  MIRROR_NO_LEG: 'only the two nodes in `nodes` can run the group',
+  MIRROR_NO_DISK: 'empty the directory on that node, and run `holdfast mirror replace GROUP NODE`',
+  MIRROR_LEG_STALE:
+    'wait for the copy, or bring the current leg back; if it is lost, see `holdfast mirror trust --help`',
+};
+
+/** Empty unless these groups keep their data only in replicated directories. */
+export function remediesOfLegs(groups: readonly GroupStatus[]): Remedies {
+  const types = new Set(groups.flatMap(({ resources }) => resources.map(({ type }) => type)));
+  const hasDevices = types.has('mirror') || types.has('filesystem');
+  return types.has('replicated') && !hasDevices ? OF_DIRECTORIES : {};
+}
+
+export function lagRemedies({ mirrors = [] }: GroupStatus): readonly string[] {
+  return mirrors
+    .flatMap(({ isLagging, legs }) => (isLagging ? legs : []))
+    .filter(({ role }) => role === 'standby')
+    .map(
+      ({ node }) =>
+        `The standby replays more slowly than the primary writes. Check the load on ${node}, or slow down bulk writes.`,
+    );
+}
 
 /** `own`: the history of the group. */
 export function mirrorEvidence({ mirrors = [] }: GroupStatus, own: History): readonly Sentence[] {
@@ -29,21 +59,25 @@ export function mirrorOutage(status: GroupStatus, own: History): Outage | null {
 function outageOf(status: GroupStatus, mirror: MirrorStatus, own: History): Outage | null {
   const { group } = status;
   const { resource, state } = mirror;
+  const medium = mediumOf(mirror);
   if (state === 'not-created')
     return {
       answer: [`${group} is not served: ${resource} is not created yet.`],
       remedies: [
-        `If both disks are empty, run \`holdfast mirror create ${group}\`.`,
-        `If they were a mirror before, name the node with the newest data: \`holdfast mirror trust ${group} NODE\`.`,
+        mirror.isReplicated
+          ? `For a new database, or one that only one node has, run \`holdfast mirror create ${group}\`.`
+          : `If both disks are empty, run \`holdfast mirror create ${group}\`.`,
+        `If ${mirror.isReplicated ? 'Holdfast has replicated it' : 'they were a mirror'} before, ` +
+          `name the node with the newest data: \`holdfast mirror trust ${group} NODE\`.`,
       ],
     };
   if (state === 'no-current-leg') {
-    if (mirror.problem !== undefined) return outageByRollback(group, resource, mirror.problem.node);
+    if (mirror.problem !== undefined) return outageByRollback(group, mirror, mirror.problem.node);
     const last = own.findLast(({ event }) => event === 'serving')?.node;
     return {
       answer: [
         `${group} is not served: no leg of ${resource} is known to be current.`,
-        'The cluster cannot tell which disk has the newest data, so an operator must choose.',
+        `The cluster cannot tell which ${medium} has the newest data, so an operator must choose.`,
         ...(last ? [`As far as its log knows, ${last} served last.`] : []),
       ],
       remedies: [
@@ -55,16 +89,21 @@ function outageOf(status: GroupStatus, mirror: MirrorStatus, own: History): Outa
   const loss = lossOfSource(status, mirror);
   if (legs === null) return null;
   const [source, target] = [legs.source.node, legs.target.node];
-  if (loss === null) return outageByStandby(status, resource, source);
+  if (loss === null) return outageByStandby(status, mirror, source);
   const trust = `holdfast mirror trust ${group} ${target}`;
   const isStale = legs.target.state === 'stale';
   const firstResort = {
     node: `Bring ${source} back: check its power, daemon and network`,
-    disk: `Bring the disk of ${source} back: check its cable, its path in \`legs\`, and the kernel log`,
+    disk: mirror.isReplicated
+      ? `Bring the directory of ${source} back: check that its file system is mounted, and the kernel log`
+      : `Bring the disk of ${source} back: check its cable, its path in \`legs\`, and the kernel log`,
   }[loss.kind];
+  const halfCopy = mirror.isReplicated
+    ? ''
+    : ` \`${trust} --incomplete\` uses the half-copied leg, whose file system is probably damaged.`;
   const lastResort = isStale
     ? `\`${trust}\` starts ${group} on the older data. That loses all writes since ${staleSince(mirror, own)}.`
-    : `restore a backup. \`${trust} --incomplete\` uses the half-copied leg, whose file system is probably damaged.`;
+    : `restore a backup.${halfCopy}`;
   return {
     answer: [
       `${group} is not served: ${loss.text}.`,
@@ -74,19 +113,20 @@ function outageOf(status: GroupStatus, mirror: MirrorStatus, own: History): Outa
     ],
     remedies: [
       `${firstResort}. Then ${group} starts, and no data are lost.`,
-      `Only if the disk of ${source} is lost for good: ${lastResort}`,
+      `Only if the ${medium} of ${source} is lost for good: ${lastResort}`,
     ],
   };
 }
 
-function outageByRollback(group: string, resource: string, node: string): Outage {
+function outageByRollback(group: string, mirror: MirrorStatus, node: string): Outage {
+  const [resource, medium] = [mirror.resource, mediumOf(mirror)];
   return {
     answer: [
       `${group} is not served: no leg of ${resource} has all acknowledged writes.`,
-      `The disk of ${node} is older than it has been, as after the restore of a snapshot.`,
+      `The ${medium} of ${node} is older than it has been, as after the restore of a snapshot.`,
     ],
     remedies: [
-      `If that was a mistake, first put the newer disk back completely. Then no data are lost.`,
+      `If that was a mistake, first put the newer ${medium} back completely. Then no data are lost.`,
       `Run \`holdfast mirror trust ${group} NODE\` to keep the leg of that node, and to overwrite the other one.`,
     ],
   };
@@ -94,20 +134,21 @@ function outageByRollback(group: string, resource: string, node: string): Outage
 
 function outageByStandby(
   { group, owner, candidates }: GroupStatus,
-  resource: string,
+  { resource, isReplicated }: MirrorStatus,
   source: string,
 ): Outage | null {
   const isInStandby = candidates.some(
     ({ node, code }) => node === source && code === 'NODE_STANDBY',
   );
   if (owner !== null || !isInStandby) return null;
+  const outlook = isReplicated
+    ? 'The other leg gets its copy only while the database runs.'
+    : 'Otherwise it waits until the other leg is current.';
   return {
     answer: [
       `${group} is not served: the only current leg of ${resource} is on ${source}, which is in standby.`,
     ],
-    remedies: [
-      `\`holdfast online ${source}\` starts ${group} there now. Otherwise it waits until the other leg is current.`,
-    ],
+    remedies: [`\`holdfast online ${source}\` starts ${group} there now. ${outlook}`],
   };
 }
 

@@ -49,7 +49,7 @@ import {
 import { mirrorText } from './mirror-text.ts';
 import { failureLine, problemText, refusalLine, waitCodeOf } from './problem-line.ts';
 import { waitSentences } from './wait-times.ts';
-import { mirrorEvidence, mirrorOutage } from './why-mirror.ts';
+import { lagRemedies, mirrorEvidence, mirrorOutage, remediesOfLegs } from './why-mirror.ts';
 import { pauseAdvice } from './why-timeouts.ts';
 
 const NODE_EVENTS = ['member-admitted', 'member-removed', 'role', 'mode', 'rebooted'];
@@ -154,6 +154,8 @@ function arrival({ from, node, reason, evidence }: HistoryEntry): string {
   if (isSwitchover({ reason, evidence })) return `${from} stopped it gracefully, so it moved.`;
   if (reason === 'restart' || from === node) return 'It was started there again.';
   if (reason === 'move') return `It was moved there from ${from}.`;
+  if (evidence?.detail.includes('PRIMARY_CRASHED'))
+    return `It failed over, because its database crashed on ${from}.`;
   const cause = evidence?.kind === 'reported' ? 'could not keep it' : 'stopped answering';
   return `It failed over, because ${from} ${cause}.`;
 }
@@ -179,7 +181,9 @@ function outlook(status: ClusterStatus, group: GroupStatus): string {
     const { voters, heard } = votesOf(status, owner);
     const too = heard + 1 < voters ? ' too' : '';
     const risk = 2 * heard > voters ? '' : ` If ${owner} fails${too}, the cluster loses quorum.`;
-    return `${clean.join(' or ')} could take it now.${risk}`;
+    const isLagging = group.mirrors?.some((mirror) => mirror.isLagging);
+    const when = isLagging ? 'after it has replayed its lag' : 'now';
+    return `${clean.join(' or ')} could take it ${when}.${risk}`;
   }
   if (eligible.length > 0)
     return `Only ${eligible.join(' or ')} could try it, and it has failed there before.`;
@@ -242,7 +246,11 @@ function groupRemedies(
     ...(codes.some((code) => OF_PROGRAMS.test(code))
       ? ["Read the application's output: `holdfast logs GROUP`."]
       : []),
-    ...remediesIn([...codes, why, isOwnerDead ? 'NODE_DEAD' : '', ...bars]),
+    ...remediesIn(
+      [...codes, why, isOwnerDead ? 'NODE_DEAD' : '', ...bars],
+      remediesOfLegs([group]),
+    ),
+    ...lagRemedies(group),
     ...repairInPlace(group),
     ...ordersFor(status, 'group', group.group),
   ];
@@ -322,14 +330,17 @@ export function whyNode(status: ClusterStatus, history: History, name: string): 
   const { state, refused, reboot, waits, links, self } = member;
   const cut = links.filter((link) => state === 'alive' && (link.state === 'dead' || link.unheard));
   const remedies = [
-    ...remediesIn([
-      state === 'dead' && refused === null && reboot !== 'rebooting' ? 'NODE_DEAD' : '',
-      waits,
-      ...links.map((link) => link.refused ?? (link.lostBytes ? 'MTU_MISMATCH' : '')),
-      self ? quorumTrouble(status) : '',
-      ...[...bars, ...failed.flatMap(({ failures }) => failures)].map(({ code }) => code),
-      ...mounts.flatMap(mountTroubles),
-    ]),
+    ...remediesIn(
+      [
+        state === 'dead' && refused === null && reboot !== 'rebooting' ? 'NODE_DEAD' : '',
+        waits,
+        ...links.map((link) => link.refused ?? (link.lostBytes ? 'MTU_MISMATCH' : '')),
+        self ? quorumTrouble(status) : '',
+        ...[...bars, ...failed.flatMap(({ failures }) => failures)].map(({ code }) => code),
+        ...mounts.flatMap(mountTroubles),
+      ],
+      remediesOfLegs(status.groups),
+    ),
     ...cut.map(
       ({ interconnect }) => `Check the cables, switches and firewalls of ${interconnect}.`,
     ),

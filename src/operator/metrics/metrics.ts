@@ -15,6 +15,7 @@ import { LONGEST_TIMER_MS } from '../../lib/clock.ts';
 import type { NodeId } from '../../lib/ids.ts';
 import { LOG_PROBLEMS } from '../../raft/log-store.ts';
 import type { Role } from '../../raft/types.ts';
+import { holdsFiles } from '../api/alerts.ts';
 import type { ClusterStatus } from '../api/operator.ts';
 
 export const EXPOSITION_TYPE: string = Registry.PROMETHEUS_CONTENT_TYPE;
@@ -23,6 +24,7 @@ const ROLES: readonly Role[] = ['follower', 'pre-candidate', 'candidate', 'leade
 const GROUP_PHASES: readonly GroupPhase[] = ['unowned', 'taking-over', 'serving', 'releasing'];
 const LINK_STATES: readonly LinkState[] = ['alive', 'suspect', 'dead'];
 const LEG_STATES: readonly Leg['state'][] = ['current', 'stale', 'incomplete'];
+const LEG_ROLES = ['primary', 'standby'] as const;
 /** In seconds, from one SCSI command to the start of a slow application. */
 const PHASE_BUCKETS = [0.001, 0.003, 0.01, 0.03, 0.1, 0.2, 0.4, 0.8, 1.5, 3, 6, 12, 30, 60];
 const LATENESS_BUCKETS = [0.001, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 5];
@@ -174,7 +176,8 @@ function showGroups(gauge: Gauges, { groups }: ClusterStatus): void {
   const outage = gauge('failover_estimate_seconds', outageHelp, 'group');
   const recoveryHelp = 'The part of that estimate in which the databases replay their logs';
   const recovery = gauge('recovery_estimate_seconds', recoveryHelp, 'group');
-  const spaceHelp = '1 for a shared file system that is `filling` (90 % or more) or `full`';
+  const spaceHelp =
+    '1 for a shared file system or a replicated directory that is `filling` (90 % or more) or `full`';
   const short = gauge('filesystem_short_of_room', spaceHelp, 'group', 'name', 'state');
   for (const { group, local, resources, failoverEstimate, ...status } of groups) {
     for (const phase of GROUP_PHASES) phases.set({ group, phase }, Number(phase === status.phase));
@@ -187,7 +190,7 @@ function showGroups(gauge: Gauges, { groups }: ClusterStatus): void {
     }
     for (const { resource: name, type, code } of resources) {
       const state = /^FILESYSTEM_(FILLING|FULL)$/.exec(code ?? '')?.[1]?.toLowerCase();
-      if (type === 'filesystem' && state !== undefined) short.set({ group, name, state }, 1);
+      if (holdsFiles({ type }) && state !== undefined) short.set({ group, name, state }, 1);
     }
   }
 }
@@ -197,15 +200,29 @@ function showMirrors(gauge: Gauges, { groups }: ClusterStatus): void {
     gauge(`mirror_${name}`, help, 'group', 'name', ...more);
   const current = each('current_legs', 'How many legs of the mirror have all writes; 2 is healthy');
   const legState = each('leg_state', '1 for the state of the leg on the node', 'node', 'state');
+  const legRole = each(
+    'leg_role',
+    '1 for the role of the node in a replicated database',
+    'node',
+    'role',
+  );
+  const lag = each(
+    'lag_bytes',
+    'The WAL that the standby of a replicated database has not replayed',
+  );
   const size = each('copy_size_bytes', 'How much the running copy has to copy in all');
   const done = each('copy_done_bytes', 'How much the running copy has copied');
   const left = each('copy_remaining_seconds', 'Estimated time until the running copy ends');
   for (const { group, mirrors = [] } of groups) {
-    for (const { resource: name, legs, copy } of mirrors) {
+    for (const { resource: name, legs, copy, isReplicated, lagBytes } of mirrors) {
       current.set({ group, name }, legs.filter(({ state }) => state === 'current').length);
       for (const { node, state: now } of legs)
         for (const state of LEG_STATES)
           legState.set({ group, name, node, state }, Number(state === now));
+      for (const { node, role: now } of isReplicated ? legs : [])
+        for (const role of LEG_ROLES)
+          legRole.set({ group, name, node, role }, Number(role === now));
+      if (lagBytes !== undefined) lag.set({ group, name }, lagBytes);
       if (copy === undefined) continue;
       size.set({ group, name }, copy.totalBytes);
       done.set({ group, name }, copy.doneBytes);

@@ -1,9 +1,13 @@
-/** The state of each mirror for operators. The log says which legs are current, and their nodes report the rest. */
+/**
+ * The state of each mirror and each replicated database, for operators. The log says which legs are current, and their
+ * nodes report the rest.
+ */
 
 import type { GroupDefinition, ResourceDefinition } from '../../cluster/definition.ts';
 import {
   hasDisk,
-  isMirror,
+  hasLegs,
+  isReplicated,
   legDevices,
   type MirrorName,
   type MirrorState,
@@ -18,6 +22,8 @@ import { type MirrorReport, PASSING } from '../../detector/mirror-report.ts';
 import { nodeView, type View } from '../../detector/view.ts';
 import type { NodeId } from '../../lib/ids.ts';
 import type { MirrorStatus } from '../api/operator.ts';
+import { mediumOf } from '../explain/mirror-text.ts';
+import { replicatedStatus } from './replicated-status.ts';
 
 export type SeenMirrors = {
   readonly state: ClusterState;
@@ -25,8 +31,6 @@ export type SeenMirrors = {
   /** From `reportsByLeg`. */
   readonly reports: ReadonlyMap<string, MirrorReport>;
 };
-
-const ROLLBACK = { code: 'MIRROR_LEG_ROLLED_BACK', detail: 'its disk has been an old image' };
 
 const legKey = (name: MirrorName, node: NodeId) => `${mirrorKey(name)}/${node}`;
 
@@ -44,7 +48,13 @@ export function mirrorStatuses(
   seen: SeenMirrors,
   { group, resources }: GroupDefinition,
 ): readonly MirrorStatus[] {
-  return resources.filter(isMirror).map((resource) => mirrorStatus(seen, group, resource));
+  return resources.filter(hasLegs).map((definition) => {
+    const status = mirrorStatus(seen, group, definition);
+    if (!isReplicated(definition)) return status;
+    const name = { group, resource: definition.name };
+    const reportOf = (node: NodeId) => seen.reports.get(legKey(name, node));
+    return replicatedStatus(status, { ...seen, group, definition, reportOf });
+  });
 }
 
 function mirrorStatus(
@@ -56,8 +66,11 @@ function mirrorStatus(
   const name = { group, resource };
   const mirror = mirrorOf(seen.state, name);
   if (mirror === null) return { resource, state: 'not-created', legs: [] };
+  const medium = mediumOf({ isReplicated: mirror.isReplicated });
   const rollbacks = Object.entries(mirror.legs).flatMap(([node, { isRolledBack }]) =>
-    isRolledBack ? { node, ...ROLLBACK } : [],
+    isRolledBack
+      ? { node, code: 'MIRROR_LEG_ROLLED_BACK', detail: `its ${medium} has been an old image` }
+      : [],
   );
   const reported = Object.keys(mirror.legs).flatMap((node) => {
     const { problem } = seen.reports.get(legKey(name, node)) ?? {};
@@ -80,7 +93,9 @@ function mirrorStatus(
   if (second !== undefined) {
     // The log keeps the last pairing of a group that has stopped.
     const isRunning = groupOf(seen.state, group)?.owner === mirror.pairing?.source;
-    const problem = reported.find(({ code }) => code.startsWith('ENCRYPTION_'));
+    const problem = mirror.isReplicated
+      ? reported.find(({ node }) => isRunning && node === mirror.pairing?.source)
+      : reported.find(({ code }) => code.startsWith('ENCRYPTION_'));
     return { ...known, state: 'redundant', ...(isRunning && link), ...(problem && { problem }) };
   }
 
@@ -92,7 +107,7 @@ function mirrorStatus(
   });
   const diskless = [...legDevices(definition).keys()].find((node) => !hasDisk(mirror, node));
   if (diskless !== undefined) {
-    const detail = `\`holdfast mirror replace ${group} ${diskless}\` adds its disk`;
+    const detail = `\`holdfast mirror replace ${group} ${diskless}\` adds its ${medium}`;
     return degraded({ node: diskless, code: 'MIRROR_NO_DISK', detail });
   }
   const dead = [source, target].find((node) => !isAlive(seen.view, node));
@@ -100,25 +115,31 @@ function mirrorStatus(
     return degraded({ node: dead, code: 'NODE_DEAD', detail: 'it is not heard' });
   if (seen.state.disarmed !== undefined)
     return degraded({ node: source, code: 'MIRROR_SUSPENDED', detail: 'the cluster is disarmed' });
-  const { copy } = seen.reports.get(legKey(name, source)) ?? {};
-  if (copy !== undefined) return { ...known, state: 'copying', copy, ...link };
   // The target's report dates from the source's last request. A source with a problem of its own asks no more.
   const [ofSource, ofTarget] = [source, target].map((node) =>
     problems.find((problem) => problem.node === node),
   );
   const problem =
     ofSource?.code === 'MIRROR_COPY_DELAYED' ? (ofTarget ?? ofSource) : (ofSource ?? ofTarget);
+  // A standby fetches its copy. It reports the failure of one attempt until the next one has succeeded.
+  const { copy } = seen.reports.get(legKey(name, mirror.isReplicated ? target : source)) ?? {};
+  if (copy !== undefined && !mirror.isReplicated)
+    return { ...known, state: 'copying', copy, ...link };
+  if (copy !== undefined && copy.totalBytes > 0)
+    return { ...known, state: 'copying', copy, ...link, ...(problem && { problem }) };
   return problem === undefined ? { ...known, state: 'pairing' } : degraded(problem);
 }
 
 /** Empty for a pairing that release 0.2.0 has begun. */
 function linkOf(
-  { pairing }: MirrorState,
+  { pairing, isReplicated }: MirrorState,
   definition: ResourceDefinition,
 ): Pick<MirrorStatus, 'link'> {
   if (pairing?.over === undefined) return {};
   const { interconnect: preferred } = mirrorSettings(definition);
-  const link = { interconnect: pairing.over, isEncrypted: pairing.isEncrypted === true };
+  // The stream of a database always uses TLS.
+  const encryption = !isReplicated && { isEncrypted: pairing.isEncrypted === true };
+  const link = { interconnect: pairing.over, ...encryption };
   return { link: { ...link, ...(preferred !== null && { preferred }) } };
 }
 

@@ -24,6 +24,7 @@ import {
 } from '../../planner/planner-input.ts';
 import { SERVERS_WITH_WITNESS } from '../../planner/voters/plan-witness.ts';
 import { reasonText } from '../explain/entry.ts';
+import { outdateLegs } from './replicas.ts';
 import { type BadScenario, causeText, parseScenario, type Supposed, suppose } from './scenarios.ts';
 import { volumeCommands, volumeStep, withMembersObeying } from './volumes.ts';
 
@@ -129,7 +130,9 @@ function unfold(snapshot: ClusterSnapshot, start: Supposed): Omit<WhatIf, 'noQuo
       if (step) steps.push({ ...step, group: null, nodes: [] });
       state = apply(state, 0, command).state;
     }
-    state = withMembersObeying(obey(state, view), view);
+    const outdated = outdateLegs({ state, view });
+    steps.push(...outdated.steps.map((step) => ({ ...step, nodes: [] })));
+    state = withMembersObeying(obey(outdated.state, view), view);
     view = reporting(view, state);
     if (known.length === 0 && state === before) break;
   }

@@ -78,9 +78,11 @@ export class Launcher {
   };
 
   readonly inherit: NonNullable<OwnLogic['inherit']> = async (run, signal) => {
-    if (this.#standby !== null)
-      await this.#options.replica?.leg.promote(this.#standby, run, signal);
-    return this.#standby !== null;
+    if (this.#standby === null) return false;
+    // A promotion is no crash recovery, whatever has happened to the old primary.
+    run.followsCrash = false;
+    await this.#options.replica?.leg.promote(this.#standby, run, signal);
+    return true;
   };
 
   /** Takes the outcome of a start that has succeeded. The next resource may connect to the usual socket at once. */

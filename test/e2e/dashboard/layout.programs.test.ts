@@ -8,6 +8,7 @@ import type {
 } from '../../../src/operator/api/operator.ts';
 import { aDashboard, GRAFANA, PASSWORD } from '../../dashboard/a-dashboard.ts';
 import { INQUORATE, QUORATE, SHARED, withVerdict } from '../../operator/server/fake-daemon.ts';
+import { ALONE, COPYING, PAIRED } from '../../operator/status/a-replicated-group.ts';
 import { LIMIT_MS } from '../support/workspace.ts';
 import { launch, misfitsOf, picture, signIn, violationsOf, WIDTHS } from './browser.ts';
 
@@ -67,6 +68,9 @@ const MIRRORED = [
     { state: 'degraded', problem: { node: 'node1', code: 'NODE_DEAD', detail: 'it is not heard' } },
   ),
 ];
+const REPLICATED = Object.entries({ paired: PAIRED, copying: COPYING, alone: ALONE }).flatMap(
+  ([group, { groups }]) => groups.map((status) => ({ ...status, group })),
+);
 
 describe('the dashboard on a bad day', () => {
   let the: Awaited<ReturnType<typeof aDashboard>>;
@@ -176,6 +180,23 @@ describe('the dashboard on a bad day', () => {
       'legs of mirror: node2 current, node1 stale; no copy, because node1 is dead',
     ]);
     expect(await misfitsOf(page, WIDTHS.phone)).toEqual([]);
+    expect(await violationsOf(page)).toEqual([]);
+  });
+
+  test('shows the primary and the standby of each replicated database, and a steady lag', async () => {
+    the.daemon.clusterStatus = { ...PAIRED, groups: REPLICATED };
+    await page.getByRole('button', { name: 'alone', exact: true }).waitFor();
+    expect(await page.locator('.legs .good').allTextContents()).toEqual([
+      'legs of data: n1 current (primary), n2 current (standby); lag under 16 MiB; over net-a',
+    ]);
+    expect(await page.locator('.legs .warn').allTextContents()).toEqual([
+      'legs of data: n1 current (primary), n2 incomplete; copying to n2: 42 %, 3 min 10 s left; over net-a',
+      'legs of data: n1 current (primary), n2 stale; no copy, because n2 is dead',
+    ]);
+    for (const [name, width] of Object.entries(WIDTHS)) {
+      expect(await misfitsOf(page, width)).toEqual([]);
+      await picture(page, `replicated-${name}`);
+    }
     expect(await violationsOf(page)).toEqual([]);
   });
 

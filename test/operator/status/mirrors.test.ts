@@ -14,20 +14,18 @@ import {
 } from '../../../src/detector/mirror-report.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
 import { mapValues } from '../../../src/lib/map.ts';
-import type { ClusterStatus, GroupStatus } from '../../../src/operator/api/operator.ts';
+import type { ClusterStatus } from '../../../src/operator/api/operator.ts';
 import { rebootWaitsFor } from '../../../src/operator/api/reboot-wait.ts';
 import { localTime } from '../../../src/operator/explain/entry.ts';
 import { whyGroup } from '../../../src/operator/explain/why.ts';
 import { createMetrics } from '../../../src/operator/metrics/metrics.ts';
 import { writerFor } from '../../../src/operator/server/disclosure.ts';
-import { mirrorStatuses, reportsByLeg } from '../../../src/operator/status/mirror-status.ts';
 import { whatIf } from '../../../src/operator/what-if/what-if.ts';
 import { aContext } from '../../cli/a-context.ts';
-import { group } from '../../cluster/a-cluster.ts';
 import { n2Incomplete, n2Stale, notCreated, redundant } from '../../planner/a-mirrored-group.ts';
-import { alive, dead, Leader, runs, type Seen, TIMEOUTS } from '../../planner/a-plan.ts';
+import { alive, dead, Leader, runs, TIMEOUTS } from '../../planner/a-plan.ts';
 import { ScenarioCluster } from '../../tools/simulation/scenario-cluster.ts';
-import { QUORATE, withVerdict } from '../server/fake-daemon.ts';
+import { alertsOf, statusOf } from './a-status-of-legs.ts';
 
 const name = { group: 'web', resource: 'disk' };
 const copy = { doneBytes: 420, totalBytes: 1_000, leftMs: 190_000 };
@@ -46,41 +44,6 @@ const rolledBack = (...nodes: readonly string[]): ClusterState => ({
 });
 const DOWN = { served: false, why: 'NO_ELIGIBLE_NODE: n1: not heard' };
 
-/** The status of n3, which has no leg. */
-function statusOf(
-  state: ClusterState,
-  seen: Record<string, Seen> = {},
-  change: Partial<GroupStatus> = {},
-): ClusterStatus {
-  const view = {
-    ...new Leader(state, { n1: alive(), n2: alive(), n3: alive(), ...seen }).view(),
-    self: 'n3',
-  };
-  const mirrors = mirrorStatuses(
-    { state, view, reports: reportsByLeg(view, []) },
-    group(state).definition,
-  );
-  const eligible = mirrors[0]?.state === 'redundant';
-  const code = eligible ? null : 'MIRROR_LEG_STALE';
-  const web = {
-    group: 'web',
-    owner: 'n1',
-    mirrors,
-    preflight: [{ node: 'n2', eligible, code }],
-    candidates: [{ node: 'n2', code, why: 'its leg of disk is stale' }],
-  };
-  return withVerdict({
-    ...QUORATE,
-    members: QUORATE.members.map((member, at) => ({
-      ...member,
-      node: `n${at + 1}`,
-      state: view.nodes[`n${at + 1}`]?.state ?? 'dead',
-      links: [],
-    })),
-    groups: QUORATE.groups.map((ledger) => ({ ...ledger, ...web, ...change })),
-  });
-}
-
 const REDUNDANT = statusOf(redundant);
 const COPYING = statusOf(n2Incomplete, { n1: reports({ copy }) });
 const BROKEN = statusOf(n2Stale, {
@@ -88,8 +51,6 @@ const BROKEN = statusOf(n2Stale, {
   n2: reports({ problem: { code: 'MIRROR_LEG_UNREADABLE', detail: 'no /dev/vdb' } }),
 });
 const N2_DEAD = statusOf(n2Incomplete, { n1: reports({ copy }), n2: dead() });
-const alertsOf = ({ verdict }: ClusterStatus) =>
-  verdict.dangers.filter(({ kind }) => kind === 'group');
 
 it('a heartbeat carries the first reports to the other nodes, and nothing if there are none', async () => {
   const cluster = new ScenarioCluster({ nodes: 3 });

@@ -19,7 +19,7 @@ import { type MirrorWorld, problemOf } from './mirror-world.ts';
 /** A stop ends the users of a device sooner than this. The search for them is repeated as often. */
 const HELD_AFTER_MS: Millis = 10_000;
 /** Longer than the other node needs to report a better cause. */
-const DELAYED_AFTER_MS: Millis = 20_000;
+export const DELAYED_AFTER_MS: Millis = 20_000;
 
 type Held = { readonly searchAtMs: Millis; readonly users: string | null };
 

@@ -61,8 +61,12 @@ export class LocalReplicas {
     for (const runner of this.#runners.values()) runner.stop();
   }
 
+  /** A heartbeat carries only the first few, so a mere lag comes last. */
   reports(): readonly MirrorReport[] {
-    return [...this.#runners.values()].flatMap((runner) => runner.report() ?? []);
+    const isWell = ({ copy, problem }: MirrorReport) => Number((copy ?? problem) === undefined);
+    return [...this.#runners.values()]
+      .flatMap((runner) => runner.report() ?? [])
+      .sort((a, b) => isWell(a) - isWell(b));
   }
 
   async answer(question: ReplicaQuestion): Promise<Reply> {

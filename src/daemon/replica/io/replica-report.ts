@@ -1,16 +1,37 @@
 /** Tells operators what the log does not know about one leg: its lag, how far a copy has come, or why none runs. */
 import type { MirrorName } from '../../../cluster/mirror.ts';
-import { LONGEST_REPORT_DETAIL, type MirrorReport } from '../../../detector/mirror-report.ts';
+import {
+  LONGEST_REPORT_DETAIL,
+  type MirrorReport,
+  PASSING,
+} from '../../../detector/mirror-report.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import { beginningOf } from '../../../lib/shortened.ts';
 import type { CopyProgress } from '../../../replica/port.ts';
 import { liveStream } from '../../../replica/primary-rules.ts';
 import type { Problem, Situation } from '../../../replica/situation.ts';
+import { DELAYED_AFTER_MS } from '../../mirror/io/leg-report.ts';
 
 type Known = {
   readonly copy: (CopyProgress & { readonly sinceMs: Millis }) | null;
   readonly problem: Problem | null;
 };
+
+/** The status hides a problem that usually passes. If one has kept a copy from beginning for long, it is a delay. */
+export class CopyDelay {
+  #sinceMs: Millis | null = null;
+
+  /** Call it for each report, with the problem of the pairing. */
+  judge({ copy, problem }: Known, now: Millis): Problem | null {
+    if (problem === null || copy !== null || !PASSING.includes(problem.code)) {
+      this.#sinceMs = null;
+      return problem;
+    }
+    this.#sinceMs ??= now;
+    const isDelayed = now - this.#sinceMs >= DELAYED_AFTER_MS;
+    return isDelayed ? { ...problem, code: 'MIRROR_COPY_DELAYED' } : problem;
+  }
+}
 
 /** Null: there is nothing to say. */
 export function reportOf(

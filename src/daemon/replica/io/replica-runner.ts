@@ -21,7 +21,7 @@ import type { OfKind } from '../../events.ts';
 import { BeforeCopy } from '../../mirror/io/before-copy.ts';
 import { problemOf, waysTo } from '../../mirror/io/mirror-world.ts';
 import { mayFailOver, subjectOf } from './replica-host.ts';
-import { reportOf } from './replica-report.ts';
+import { CopyDelay, reportOf } from './replica-report.ts';
 import { ReplicaTasks } from './replica-tasks.ts';
 import type { Phase, ReplicaWorld } from './replica-world.ts';
 
@@ -39,6 +39,7 @@ export class ReplicaRunner implements LocalReplica {
   /** A disk that hangs must hold only one thread. */
   readonly #checks = new SingleFlight<Problem | null>();
   readonly #measures = new SingleFlight<Space>();
+  readonly #delay = new CopyDelay();
   #state: ReplicaState = FIRST_STATE;
   #last: Situation | null = null;
   /** Before its first look, the port does not know a server of an earlier daemon. */
@@ -141,8 +142,11 @@ export class ReplicaRunner implements LocalReplica {
     const ofPairing = isPaired
       ? null
       : (this.#beforeCopy.failure ?? this.#copyFailure ?? problems.work ?? problems.switch);
-    const problem = ofPairing ?? (standing.owner === 'self' ? problems.update : null);
-    return reportOf(this.#name, this.#last, { copy: this.#tasks.copy, problem });
+    const { copy } = this.#tasks;
+    const problem =
+      this.#delay.judge({ copy, problem: ofPairing }, this.#last.now) ??
+      (standing.owner === 'self' ? problems.update : null);
+    return reportOf(this.#name, this.#last, { copy, problem });
   }
 
   /** Resolves when the log says that this leg serves alone. @throws HoldfastError; the signal's reason */
