@@ -110,9 +110,11 @@ const failoverEstimate = fields({
 });
 export type FailoverEstimate = z.infer<typeof failoverEstimate>;
 
+const isReplicated = z.literal(true).optional().describe('the legs are directories of a database');
+
 const mirrorStatus = fields({
   resource: name,
-  isReplicated: z.literal(true).optional().describe('the legs are data directories of a database'),
+  isReplicated,
   state: z
     .enum(['redundant', 'pairing', 'copying', 'degraded', 'no-current-leg', 'not-created'])
     .describe(
@@ -428,7 +430,6 @@ const mirrorAnswerFields = {
   dataBytes: counter.describe('the size of the device that the group uses; 0 for `replicated`'),
 };
 const legs = table(text).describe('the disk or the directory of each node');
-const isReplicated = z.literal(true).optional().describe('the legs are directories of a database');
 
 const mirrorAnswer = fields({ ...mirrorAnswerFields, legs, isReplicated });
 export type MirrorAnswer = z.infer<typeof mirrorAnswer>;

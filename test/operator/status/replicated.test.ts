@@ -84,7 +84,8 @@ describe('status', () => {
     [`${ahead} incomplete (standby); n2 is catching up; lag 40.0 MiB`, CATCHING_UP],
     [`${ahead} incomplete; no copy, because n2 has REPLICA_STEP_FAILED: no route`, FAILED],
     [
-      `${ahead} incomplete; copying to n2: 42 %, 3 min 10 s left, although n2 has REPLICA_STEP_FAILED: no route; over net-a`,
+      `${ahead} incomplete; copying to n2: 42 %, 3 min 10 s left, ` +
+        'although n2 has REPLICA_STEP_FAILED: no route; over net-a',
       RETRYING,
     ],
     [`${ahead} stale; no copy, because n2 is dead`, ALONE],
