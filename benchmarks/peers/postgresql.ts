@@ -130,7 +130,7 @@ export function maxWalSizeOf(tuning: Tuning): string {
   return `${Math.floor(logLimitBytes({ type: 'postgresql', parameters }) / MIB)}MB`;
 }
 
-/** A node's other directories are in memory, where a sync costs nothing. So each copy of a database must be on a LUN. */
+/** A node's /srv is in memory, where a sync costs nothing. So each copy of a database must be on a LUN. */
 async function mountOwnLuns(nodes: readonly Machine[], directory: string): Promise<void> {
   for (const node of nodes) {
     const lun = node.id - 1;
