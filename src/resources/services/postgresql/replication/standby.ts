@@ -129,7 +129,7 @@ export class Standby {
     await writeOwnSettings(place, role, { ...values, wal_retrieve_retry_interval: '10ms' });
     signalIfRunning(server, 'SIGHUP');
     // A conflict with the replay may end the session, so the request is repeated.
-    const ask = `select case when pg_is_in_recovery() then pg_promote(false) and false else true end`;
+    const ask = `select case when pg_is_in_recovery() then pg_promote(false) is null else true end`;
     let question = ask;
     while (isRunning(server)) {
       const answer = await place.setup.wait(session.query(place, question).catch(() => null));
