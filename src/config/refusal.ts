@@ -6,6 +6,7 @@ import {
   type ResourceDefinition,
   type VolumeDefinition,
 } from '../cluster/definition.ts';
+import { replicatedBelow } from '../cluster/mirror.ts';
 import { resolveParameters } from '../cluster/parameters.ts';
 import { clusterFilesystemSchema } from '../config/schema.ts';
 import type { Form } from '../resources/manifest.ts';
@@ -39,6 +40,13 @@ function whyRefused(
   type: Form | undefined = MANIFESTS.get(resource.type),
 ): string | null {
   if (type === undefined) return `there is no resource type ${resource.type}`;
+  // Its start takes the leg over. `optional.ts` demands the same of each database in a file.
+  if (
+    resource.critical === false &&
+    resource.type === 'postgresql' &&
+    replicatedBelow(resource, all)
+  )
+    return 'a replicated database must be critical';
   const schema = resource.type === 'power-fence' ? committedPowerSchema : type.schema;
   const nodes = Object.keys(resource.parameters).flatMap((key) => key.split('@')[1] ?? []);
   for (const node of new Set(nodes.length > 0 ? nodes : [''])) {

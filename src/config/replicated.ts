@@ -51,23 +51,10 @@ export function misfitsOfReplicated(resources: Resources): readonly Misfit[] {
         detail: `${resource.name} shares ${directory}, of which only the data of ${database.name} are copied`,
         remedy: 'give it another directory',
       }));
-    return [...misfitsOfDatabase(database, storage, resources), ...intruders];
-  });
-}
-
-function misfitsOfDatabase(
-  resource: ResourceDefinition,
-  storage: ResourceDefinition,
-  resources: Resources,
-): readonly Misfit[] {
-  const { name, needs, critical } = resource;
-  if (!withNeeds(resources, needs).includes(storage)) {
+    if (withNeeds(resources, database.needs).includes(storage)) return intruders;
     const remedy = `list ${storage.name} before it, and keep that in its \`needs\``;
-    return [{ resource, detail: `${name} does not need ${storage.name}`, remedy }];
-  }
-  if (critical !== false) return [];
-  const detail = `${name} must be critical, because its start takes the leg over`;
-  return [{ resource, detail, remedy: 'remove `critical: false`' }];
+    return { resource: database, detail: `${database.name} does not need ${storage.name}`, remedy };
+  });
 }
 
 export type PortClash = Omit<Misfit, 'resource'> & {

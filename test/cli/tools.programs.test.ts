@@ -82,23 +82,26 @@ describe('the help', () => {
   });
 });
 
-it.each(['README.md', 'docs/mirror.md'])('the commands of %s are accepted as written', (path) => {
-  const page = source(`../${path}`).replaceAll('\\\n', '');
-  const lines = page.match(/(?<=^(\w+# )?holdfast )[^>#\n]*[^>#\s]/gm) ?? [];
-  const accepted = lines.filter((line) => {
-    let isAccepted = false;
-    const onlyParsing = (command: Command): Command => {
-      command.commands.forEach(onlyParsing);
-      return command.action(() => {
-        isAccepted = command.commands.length === 0;
-      });
-    };
-    onlyParsing(newProgram()).parse(line.split(/ +/), { from: 'user' });
-    return isAccepted;
-  });
-  expect(lines.length).toBeGreaterThan(0);
-  expect(accepted).toEqual(lines);
-});
+it.each(['README.md', 'docs/mirror.md', 'docs/replicated.md'])(
+  'the commands of %s are accepted as written',
+  (path) => {
+    const page = source(`../${path}`).replaceAll('\\\n', '');
+    const lines = page.match(/(?<=^(\w+# )?holdfast )[^>#\n]*[^>#\s]/gm) ?? [];
+    const accepted = lines.filter((line) => {
+      let isAccepted = false;
+      const onlyParsing = (command: Command): Command => {
+        command.commands.forEach(onlyParsing);
+        return command.action(() => {
+          isAccepted = command.commands.length === 0;
+        });
+      };
+      onlyParsing(newProgram()).parse(line.split(/ +/), { from: 'user' });
+      return isAccepted;
+    });
+    expect(lines.length).toBeGreaterThan(0);
+    expect(accepted).toEqual(lines);
+  },
+);
 
 describe('completion', () => {
   /** What bash offers for these words, the last of which is being typed. */

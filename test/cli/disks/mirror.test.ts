@@ -20,6 +20,7 @@ import type { OperationName } from '../../../src/operator/api/operations.ts';
 import { REQUESTS } from '../../../src/operator/api/requests.ts';
 import { writerFor } from '../../../src/operator/server/disclosure.ts';
 import { group, mode } from '../../cluster/a-cluster.ts';
+import { PRIMARY, ReplicaStage, STANDBY } from '../../operator/orders/a-replicated-database.ts';
 import {
   BLANK,
   filesystemOn,
@@ -30,8 +31,11 @@ import {
 import { scratch } from '../../tools/scratch.ts';
 import { aContext } from '../a-context.ts';
 
-function aCommandLine(resources?: ResourceDefinition[], node = 'n1') {
-  const stage = new MirrorStage(resources);
+function aCommandLine(
+  resources?: ResourceDefinition[],
+  node = 'n1',
+  stage = new MirrorStage(resources),
+) {
   const { commands } = stage;
   const shop = { group: 'shop' };
   const groups = () => {
@@ -302,4 +306,36 @@ it('a read-only user sees the legs, which `cluster plan` needs, and no command',
   const shown = writerFor('read-only')({ ...mirror, parameters });
   expect(shown).not.toContain('secret');
   expect([...legDevices(JSON.parse(shown)).keys()]).toEqual(['n1', 'n2']);
+});
+
+describe('a replicated database', () => {
+  const onNode = (node: string) =>
+    aCommandLine(undefined, node, new ReplicaStage(PRIMARY, STANDBY));
+
+  it('is created from any node, without a maintenance or a format', async () => {
+    const { stage, create, printed, progress } = onNode('n3');
+    await create();
+    expect(stage.changes).toEqual(['label n2', 'label n1', 'mirror-create']);
+    expect(progress).toContain('mirror is created: the data of n1, on n1 and n2');
+    expect(printed[0]).toContain('shop is served');
+  });
+
+  it('begins with one leg, and gets the other one later', async () => {
+    const { context, create, printed } = onNode('n1');
+    await create({ oneLeg: true });
+    expect(printed.at(-1)).toContain('when the data on n2 may be overwritten');
+    await replace(context, 'shop', 'n2', {});
+    expect(printed.at(-1)).toContain('n1 copies the database');
+  });
+
+  it('has no disk to grow', async () => {
+    const growing = growDisks(onNode('n1').context, 'shop', { timeout: 1_000 });
+    await expect(growing).rejects.toThrow('mirror is a directory');
+  });
+
+  it('shows its nodes to a reader, who needs them for `cluster plan`', () => {
+    const { definition } = group(onNode('n1').stage.state, 'shop');
+    const [storage] = JSON.parse(writerFor('read-only')(definition)).resources;
+    expect([...legDevices(storage).keys()]).toEqual(['n1', 'n2']);
+  });
 });

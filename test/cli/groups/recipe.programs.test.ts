@@ -91,7 +91,21 @@ describe('holdfast recipe', () => {
     expect((await printed(undefined)).match(/^\w+/gm)).toEqual(SERVICES.map(({ name }) => name));
   });
 
+  it('prints a replicated database, and names the next command', async () => {
+    const text = await printed('postgresql', { disk: undefined, replicated: 'a,b' });
+    const { wanted, faults } = checkGroupsFile('db', text, ['a', 'b']);
+    expect(faults).toEqual([]);
+    expect(wanted?.groups[0]?.resources.map(({ type }) => type)).toEqual([
+      'replicated',
+      'floating-ip',
+      'postgresql',
+    ]);
+    expect(text).toContain('holdfast mirror create postgresql');
+  });
+
   it.each([
+    ['redis', { replicated: 'a,b' }, 'only the recipe `postgresql`'],
+    ['postgresql', { replicated: 'a' }, 'takes two nodes'],
     ['oracle', {}, 'choose one of postgresql'],
     ['redis', { address: '192.0.2.10' }, 'with its prefix'],
     ['redis', { disk: '/dev/sda' }, 'never a device name'],

@@ -57,7 +57,7 @@ export class MirrorStage {
     this.cluster = {
       currentState: async () => this.state,
       ask: (async (node: string, question: Question) =>
-        this.#answer(node, question)) as MirrorCluster['ask'],
+        this.answer(node, question)) as MirrorCluster['ask'],
       order: async (command) => this.commit(command),
       redefine: async (definition) => this.define(definition),
       randomId: () => `id${++this.#ids}`,
@@ -122,7 +122,7 @@ export class MirrorStage {
     return this;
   }
 
-  #answer(node: string, question: Question): Reply {
+  protected answer(node: string, question: Question): Reply {
     if (this.silent.has(node)) throw new HoldfastError('NODE_UNANSWERED', { node });
     const { kind } = question;
     if (kind === 'rescan') return { kind };
