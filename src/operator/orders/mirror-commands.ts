@@ -366,7 +366,8 @@ export async function checkOwnersLegs(
     const device = legDevices(resource).get(node);
     if (!expected || !before || device === legDevices(before).get(node)) continue;
     if (device === undefined) {
-      const detail = `${name} runs on the leg of ${node}, which \`${placesKey(resource)}\` no longer names; move or stop it first`;
+      const key = placesKey(resource);
+      const detail = `${name} runs on the leg of ${node}, which \`${key}\` no longer names; move or stop it first`;
       throw new HoldfastError('GROUP_OWNED', { detail });
     }
     // `replicated-changes.ts` judges another `directory`.

@@ -82,7 +82,8 @@ export function placeOf({ name, resource, devices }: Subject, node: NodeId): Pla
   const device = devices.get(node);
   if (device !== undefined) return { node, device };
   const nodes = [...devices.keys()].join(' and ');
-  const detail = `the legs of ${mirrorKey(name)} are on ${nodes}; to use ${node}, first change \`${placesKey(resource)}\``;
+  const key = placesKey(resource);
+  const detail = `the legs of ${mirrorKey(name)} are on ${nodes}; to use ${node}, first change \`${key}\``;
   throw new HoldfastError('MIRROR_NO_LEG', { detail });
 }
 

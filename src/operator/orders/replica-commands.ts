@@ -249,7 +249,8 @@ function checkDispensable(target: Directory, source: Directory): void {
 /** @throws {HoldfastError} REPLICA_WRONG_DIRECTORY */
 function ownLabel(subject: Subject, directory: Directory): Label {
   const { label } = directory;
-  const unlabelled = `has no label; to use its data, run \`holdfast mirror delete\` and \`create\` for ${mirrorKey(subject.name)}`;
+  const unlabelled =
+    'has no label; to use its data, run `holdfast mirror delete`, and then `create`';
   const why = label === null ? unlabelled : whyForeign(subject, directory, label);
   if (label !== null && why === null) return label;
   throw refusal('REPLICA_WRONG_DIRECTORY', directory, `${why}`);
