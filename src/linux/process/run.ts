@@ -186,7 +186,7 @@ function abandon(child: Launched): void {
   child.unref();
 }
 
-function killGroupOf(child: Launched): void {
+export function killGroupOf(child: Launched): void {
   const { pid, startTicks } = child.mark;
   const founder = processStat(pid);
   if (founder === null || founder.startTicks === startTicks) sendSignal(-pid, 'SIGKILL');

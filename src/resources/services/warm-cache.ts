@@ -7,7 +7,7 @@
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { usableMemoryBytes } from '../../linux/host/memory.ts';
-import { runWhenIdle } from '../../linux/process/idle.ts';
+import { runInBackground } from '../../linux/process/background.ts';
 
 const SHARE_OF_MEMORY = 0.5;
 /** By then, the clients have fetched what they need. */
@@ -37,7 +37,7 @@ export async function warmCache(directory: string, options: WarmCacheOptions): P
   const limitKib = Math.floor((memoryBytes * SHARE_OF_MEMORY) / 1_024);
   const argv = [...prefix, 'sh', '-c', READ_RELATIONS, directory, `${limitKib}`];
   try {
-    const status = await runWhenIdle(argv, { signal, timeoutMs: TIMEOUT_MS });
+    const status = await runInBackground(argv, { signal, timeoutMs: TIMEOUT_MS });
     if (status === TOO_LARGE) return 'too-large';
     return status === 0 ? 'complete' : 'incomplete';
   } catch (error) {

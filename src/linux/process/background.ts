@@ -1,39 +1,31 @@
 /**
- * Runs a command that leaves the CPUs and the disks to other programs.
+ * Runs a long command that reads files, and for which nothing waits. It may hold a mount, so it must never stay behind:
+ * an abort kills it, and so does the end of this process.
  *
  * Its I/O has the lowest ordinary priority, and not the class `idle`. mq-deadline, the usual scheduler of SCSI disks,
  * holds a read of that class back for up to 10 s while any other request is pending. Each process that needs the same
- * page waits as well.
+ * page waits as well. Its CPU priority is the ordinary one, because a starved process can neither read nor exit.
  *
- * The command may hold a mount, so it must never stay behind. An abort kills it, and so does the end of this process.
- * A killed process needs a CPU to exit, so an abort first gives it the ordinary priority back.
- *
- * Reference: sched(7), SCHED_IDLE and "The autogroup feature"; ioprio_set(2); PR_SET_PDEATHSIG(2const);
- * Linux block/mq-deadline.c, `prio_aging_expire`.
+ * Reference: ioprio_set(2); PR_SET_PDEATHSIG(2const); Linux block/mq-deadline.c, `prio_aging_expire`.
  */
-
 import type { Millis } from '../../lib/ids.ts';
 import { monotonicClock as clock } from '../clock.ts';
 import { abortable, withDeadline } from '../deadline.ts';
-import { comeFirst } from '../host/scheduling.ts';
 import { launch } from './launch.ts';
-import { groupMembers, type ProcessMark, sendSignal } from './process.ts';
-import { commandEnvironment } from './run.ts';
+import { commandEnvironment, killGroupOf } from './run.ts';
 
-/** A priority counts only within a session if the kernel has autogroups. Only the shell hears of its parent's end. */
+/** Only the shell hears of its parent's end. It then kills its whole process group. */
 const SUPERVISOR = `exec >/dev/null 2>&1
 trap 'kill -KILL 0' TERM
-echo 19 > /proc/self/autogroup
-chrt --idle 0 ionice --class best-effort --classdata 7 -- "$@" &
+ionice --class best-effort --classdata 7 -- "$@" &
 wait $!`;
-const ORDINARY_NICE = 0;
 
 /**
  * Returns the exit status, and discards the output. Null: a signal or the timeout has ended the command.
  *
  * @throws HoldfastError as `launch`; the signal's reason when it aborts, without waiting for the exit
  */
-export async function runWhenIdle(
+export async function runInBackground(
   argv: readonly string[],
   { signal, timeoutMs }: { readonly signal: AbortSignal; readonly timeoutMs: Millis },
 ): Promise<number | null> {
@@ -52,14 +44,8 @@ export async function runWhenIdle(
     status = await withDeadline({ clock, timeoutMs, outer: signal, work, late: () => null });
     return status;
   } finally {
-    if (status === null) killPromptly(child.mark);
+    if (status === null) killGroupOf(child);
     child.output?.destroy();
     child.errors?.destroy();
   }
-}
-
-function killPromptly(leader: ProcessMark): void {
-  const members = groupMembers(leader);
-  for (const { pid } of members) comeFirst(ORDINARY_NICE, pid);
-  if (members.length > 0) sendSignal(-leader.pid, 'SIGKILL');
 }
