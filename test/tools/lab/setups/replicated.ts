@@ -12,7 +12,7 @@ export const REPLICATED = 'replicated';
 /** The nodes that have a leg. */
 export const LEG_NODES: readonly number[] = [1, 2];
 /** Where each of them mounts its LUN. */
-export const LEG_MOUNT = '/srv/leg';
+export const LEG_MOUNT = '/srv';
 
 const deviceOf = ({ id }: Machine) => `/dev/lab/lun${id - 1}`;
 
@@ -35,7 +35,7 @@ export async function formatLegs(lab: Lab): Promise<void> {
 /** As a line in /etc/fstab would. */
 export async function mountLeg(node: Machine): Promise<void> {
   if (!LEG_NODES.includes(node.id)) return;
-  await node.ok(`mkdir -p ${LEG_MOUNT} && mount ${deviceOf(node)} ${LEG_MOUNT}`, FORMAT_LIMIT_MS);
+  await node.ok(`mount ${deviceOf(node)} ${LEG_MOUNT}`, FORMAT_LIMIT_MS);
 }
 
 export const replicatedOnThree: Setup = {
@@ -45,7 +45,6 @@ export const replicatedOnThree: Setup = {
   workloads: 'pgbench-archived',
   roundsOfACluster: 25,
   hasOneGroup: true,
-  directory: `${LEG_MOUNT}/shop`,
   // After an I/O error, only an operator mounts a node's own file system again. The group has no mount options.
   except: ['io-errors', 'io-errors-everywhere', 'apply-storage'],
   machines: () => ({ nodes: 3, luns: LEG_NODES.length }),
