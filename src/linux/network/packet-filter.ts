@@ -421,7 +421,7 @@ add rule ${arp} ${table} arriving arp daddr ip @guarded4 arp saddr ip != @guarde
 add rule ${arp} ${table} leaving arp saddr ip @guarded4 drop`.trim();
 }
 
-/** Each packet of the machine meets these rules, so they come first, and end the chain for all but the silenced ones. */
+/** Each packet meets these rules, so they come first. Only a packet of a silenced address goes on to the others. */
 function passes(chain: string, field: 'daddr' | 'saddr'): string {
   return [
     `ip ${field} @open4 meta protocol @gate accept`,

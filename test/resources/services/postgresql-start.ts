@@ -133,8 +133,9 @@ export function postgresqlStart(type: string): void {
       expect(await shell(`${PSQL} -c 'table kept'`)).toBe('1\n');
     });
 
-    it('reads the pages again that a new database had in its cache', async () => {
-      const { act, shell } = await audited(type);
+    it('reads the pages again that a database with pg_prewarm had in its cache', async () => {
+      const preload = `echo "shared_preload_libraries = 'pg_prewarm'" >> postgresql.conf`;
+      const { act, shell } = await audited(type, preload);
       await act('start');
       await shell(`${PSQL} -c 'create extension pg_buffercache' -c 'create table hot as select 1'`);
       await act('stop');
