@@ -89,7 +89,9 @@ function nextSwitch(state: ReplicaState, situation: Situation, primary: Primary)
   }
   const stream = liveStream(standing, sample);
   if (sample === null || stream === null || standing.isPeerCurrent) return null;
-  if (whyLost(state, situation, primary) !== null) return null;
+  // A standby may connect with the password of an earlier daemon, while `open` is about to set a new one.
+  if (whyLost(state, situation, primary) !== null || state.running.work?.kind === 'open')
+    return null;
   const { pairing } = stream;
   // An earlier daemon may have ended before the server had loaded the setting.
   if (required === pairing) return sample.isInForce ? null : { kind: 'require', pairing };
@@ -131,7 +133,9 @@ function nextUpdate(state: ReplicaState, situation: Situation, primary: Primary)
     const hasReplayed = lead?.kind === 'confirmed' && (stream?.replayed ?? 0) >= lead.position;
     if (stream !== null && (standing.isPeerCurrent ? isDue : hasReplayed))
       return { kind: 'update', pairing, generation };
-    if (isDue && !standing.isPeerCurrent) return { kind: 'update', pairing: null, generation };
+    // A late `mirror-synced` could otherwise make a leg current that lacks this generation.
+    if (isDue && mayWriteAlone(standing, primary))
+      return { kind: 'update', pairing: null, generation };
   }
   return now >= state.nextUpdateMs ? { kind: 'update', pairing, generation: null } : null;
 }

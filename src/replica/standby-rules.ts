@@ -29,7 +29,7 @@ export function needsCopy({ standing, peer, demand, isGroupHere }: Situation): b
 function nextWork(state: ReplicaState, situation: Situation): Task | null {
   const { standing, server, now } = situation;
   const { join } = state;
-  if (server.kind !== 'none') return mustStop(situation) ? { kind: 'stop' } : null;
+  if (server.kind !== 'none') return mustStop(state, situation) ? { kind: 'stop' } : null;
   if (!needsCopy(situation) || state.running.log !== null) return null;
   if (join.kind === 'none')
     return now >= nextJoinMs(state) ? { kind: 'check-leg', purpose: 'join' } : null;
@@ -38,7 +38,7 @@ function nextWork(state: ReplicaState, situation: Situation): Task | null {
   return mayCopy ? { kind: 'follow', pairing: join.pairing } : null;
 }
 
-function mustStop(situation: Situation): boolean {
+function mustStop({ followed }: ReplicaState, situation: Situation): boolean {
   const { standing, server, demand, isGroupHere } = situation;
   if (isGroupHere || (standing.owner === 'self' && demand !== 'end')) return false;
   // An operator may run a server by hand, as for an upgrade. Only a copy needs it gone.
@@ -46,7 +46,8 @@ function mustStop(situation: Situation): boolean {
   if (standing.leg === null || demand === 'end') return true;
   // A current leg has lost its stream for good if the primary has ended, but its promotion is quicker than a start.
   if (standing.isCurrent) return standing.isStopped;
-  return server.pairing === null || server.pairing !== standing.pairing;
+  // The standby of an earlier daemon may never connect, and the owner would wait for it without end.
+  return followed === null || followed !== standing.pairing || followed !== server.pairing;
 }
 
 function nextJoinMs({ joins: { count, lastMs } }: ReplicaState): Millis {

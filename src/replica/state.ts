@@ -84,6 +84,8 @@ export type ReplicaState = {
   readonly takeover: Takeover;
   readonly lead: Lead | null;
   readonly join: Join;
+  /** The last pairing whose standby this daemon has seen streaming. */
+  readonly followed: number | null;
   /** The joins of this node in one epoch, since its leg was last current for long. */
   readonly joins: { readonly epoch: Epoch; readonly count: number; readonly lastMs: Millis };
   readonly stall: Stall | null;
@@ -105,6 +107,7 @@ export const FIRST_STATE: ReplicaState = {
   takeover: { kind: 'none' },
   lead: null,
   join: { kind: 'none' },
+  followed: null,
   joins: { epoch: 0, count: 0, lastMs: 0 },
   stall: null,
   written: null,

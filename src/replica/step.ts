@@ -144,6 +144,8 @@ function afterSuccess(state: ReplicaState, task: Task, end: TaskEnd): ReplicaSta
       return { ...state, written: null };
     case 'commit-forget':
       return { ...state, rollback: null };
+    case 'follow':
+      return { ...state, followed: task.pairing };
     case 'open':
       return { ...state, lead: lead ?? { kind: 'opened', pairing: task.pairing } };
     case 'invite':
