@@ -18,8 +18,10 @@ const PAUSE = { firstMs: 2_000, longestMs: 30_000 } as const;
 export function nextTryMs(input: PlannerInput, group: GroupState, node: NodeId): Millis | null {
   const { failuresSinceMs, wellEpoch } = ageOf(input, group.definition.group);
   // A new daemon gives its groups back, and has had its pause. Only a daemon that keeps ending counts as failing.
+  // After a primary's crash, the node has left the group to its standby, and has not tried a restart yet (`crash.ts`).
   const givenBack = group.failures.find(
-    (failure) => failure.node === node && failure.code === OWNER_RESTARTED,
+    (failure) =>
+      failure.node === node && [OWNER_RESTARTED, 'PRIMARY_CRASHED'].includes(failure.code),
   );
   const failedMs = group.failures.flatMap((failure, at) => {
     const counts = failure.node === node && failure.epoch > wellEpoch && failure !== givenBack;

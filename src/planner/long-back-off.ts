@@ -23,7 +23,10 @@ import { ageOf, type PlannerInput } from './planner-input.ts';
 /** A backoff lasts `factor` times as long as the group has been failing. */
 const BACKOFF = { shortestMs: 30_000, factor: 3, longestMs: 600_000 } as const;
 
-/** The storage or the network has failed, or the next start gets more time (`owner/start-time.ts`). */
+/**
+ * The storage or the network has failed, the next start gets more time (`owner/start-time.ts`), or the node has not tried
+ * a restart (`crash.ts`).
+ */
 const EXCUSED: ReadonlySet<string> = new Set([
   'DISK_FENCED',
   'DISK_NOT_FOUND',
@@ -33,6 +36,7 @@ const EXCUSED: ReadonlySet<string> = new Set([
   'FILESYSTEM_HUNG',
   'GATEWAY_SILENT',
   'LINK_DOWN',
+  'PRIMARY_CRASHED',
   'START_TIMED_OUT',
   'TAKEOVER_TIMED_OUT',
   'WRITES_LOST',

@@ -1,9 +1,8 @@
 /** What the database's agent learns from the committed state about one replicated database. */
 import { databaseOn, isReplicated, legDevices, type MirrorName } from '../../../cluster/mirror.ts';
-import { policyOf } from '../../../cluster/policy.ts';
-import { groupOf, inMaintenance } from '../../../cluster/queries.ts';
+import { groupOf } from '../../../cluster/queries.ts';
 import { splitEndpoint } from '../../../linux/network/endpoint.ts';
-import { ranking } from '../../../planner/placement.ts';
+import { failsOverAfterCrash } from '../../../planner/crash.ts';
 import { maxPreflightAgeMs } from '../../../planner/planner-input.ts';
 import type { ReplicaSubject } from '../../../resources/agent.ts';
 import { contextOf } from '../../owner/group-context.ts';
@@ -32,22 +31,16 @@ export function subjectOf(world: ReplicaWorld, name: MirrorName): ReplicaSubject
   };
 }
 
-/**
- * Whether the leader would give the group to the other leg at once. After an earlier failure, or under a limit of
- * failovers, it might back off or keep the group down, and a restart in place is better then.
- */
+/** Whether the leader would give the group to the other leg at once. */
 export function mayFailOver({ node, clock }: ReplicaWorld, name: MirrorName): boolean {
   const { state } = node.replica;
   const group = groupOf(state, name.group);
-  if (group === null || group.failures.length > 0 || inMaintenance(state, group)) return false;
-  const { failovers, with: beside } = policyOf(group.definition);
-  if ((failovers.count ?? Infinity) < 2 || beside.length > 0) return false;
+  if (group === null) return false;
   const view = node.detection.view(clock.now(), []);
-  const candidates = ranking({
+  return failsOverAfterCrash({
     state,
     view,
     group,
     maxPreflightAgeMs: maxPreflightAgeMs(node.config),
   });
-  return candidates.some((each) => each.eligible && each.node !== node.config.node);
 }

@@ -59,7 +59,8 @@ export class ReplicaRunner implements LocalReplica {
       subject: () => subjectOf(world, name),
       take: (signal) => this.#take(signal),
       updateStandby: () => this.updateStandby(),
-      mayFailOver: () => mayFailOver(world, name),
+      mayFailOver: () =>
+        this.#state.running.log?.kind !== 'commit-alone' && mayFailOver(world, name),
     });
     if (port === undefined || world.beforeCopy === undefined)
       throw new HoldfastError('REPLICA_UNSUPPORTED', { detail: 'this node runs no databases' });
