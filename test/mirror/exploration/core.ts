@@ -4,8 +4,6 @@
  * The time is always 0. So each wait lasts until the move "time passes", and the back-off does not grow.
  */
 import { applyEntry } from '../../../src/cluster/apply/apply.ts';
-import type { Command } from '../../../src/cluster/command.ts';
-import type { ClusterState } from '../../../src/cluster/state.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import type { NodeId } from '../../../src/lib/ids.ts';
 import { mapValues } from '../../../src/lib/map.ts';
@@ -13,10 +11,11 @@ import { isServing, step } from '../../../src/mirror/leg-run.ts';
 import type { LegEvent, LegState, Task } from '../../../src/mirror/leg-state.ts';
 import { nextReleaseStep } from '../../../src/mirror/release.ts';
 import { type Situation, type Standing, standingOf } from '../../../src/mirror/situation.ts';
+import { type LogId, Logs } from '../../tools/exploration/logs.ts';
 import { Interned } from '../../tools/exploration/tables.ts';
+import { ValueMap } from '../../tools/exploration/value-map.ts';
 import { SHOP, shopMirror } from '../mirrored-cluster.ts';
-import { ValueMap } from './value-map.ts';
-import type { LogId, StateId } from './world.ts';
+import type { StateId } from './world.ts';
 
 /** A negative control replaces a part of this. */
 export type Rules = {
@@ -36,7 +35,6 @@ export type Rules = {
 export const REAL: Rules = { step, apply: applyEntry, release: nextReleaseStep, flaw: null };
 export const DETECTION_MS = 500;
 
-type Log = { readonly state: ClusterState; readonly standings: Record<NodeId, Standing> };
 type Stepped = {
   readonly state: StateId;
   readonly tasks: readonly Task[];
@@ -47,41 +45,18 @@ export type View = Pick<Situation, 'facts' | 'peer' | 'demand'> & {
   readonly log: LogId;
 };
 
-export class Core {
+export class Core extends Logs<Standing> {
   readonly rules: Rules;
-  readonly #logs = new Interned<Log>();
   readonly #states = new Interned<LegState>();
   readonly #steps = { keys: new ValueMap(), results: [] as Stepped[] };
-  readonly #commits = { keys: new ValueMap(), results: [] as (LogId | 'refused')[] };
 
   constructor(rules: Rules) {
+    super({
+      apply: rules.apply,
+      recordOf: shopMirror,
+      standingOf: (state, node) => assertDefined(standingOf(state, SHOP, node), 'a standing'),
+    });
     this.rules = rules;
-  }
-
-  /** Logs that differ only in their history count as one. */
-  logOf(state: ClusterState): LogId {
-    const seenBy = (node: NodeId) => assertDefined(standingOf(state, SHOP, node), 'a standing');
-    const standings = { n1: seenBy('n1'), n2: seenBy('n2') };
-    const key = JSON.stringify([shopMirror(state), standings]);
-    return this.#logs.add(key, () => ({ state, standings }));
-  }
-
-  cluster(log: LogId): ClusterState {
-    return this.#logs.at(log).state;
-  }
-
-  standing(log: LogId, node: NodeId): Standing {
-    return assertDefined(this.#logs.at(log).standings[node], node);
-  }
-
-  commit(log: LogId, command: Command): LogId | 'refused' {
-    const { keys, results } = this.#commits;
-    const at = keys.numberOf([log, command]);
-    if (at === results.length) {
-      const { state, outcome } = this.rules.apply(this.cluster(log), 1, { command });
-      results.push(outcome.ok ? this.logOf(state) : 'refused');
-    }
-    return assertDefined(results[at], 'a result');
   }
 
   /** States that differ only in texts, or in the length of a wait, count as one. */

@@ -1,16 +1,15 @@
-/** Visits each world of a scope, breadth first. Then it follows the fair schedule from each of them to its end. */
+/** The search of a mirror: its first world, and what follows each move. */
 import type { Command } from '../../../src/cluster/command.ts';
 import type { ClusterState } from '../../../src/cluster/state.ts';
-import { assertDefined } from '../../../src/lib/assert.ts';
 import { isEqual } from '../../../src/lib/equal.ts';
 import { applyAll } from '../../cluster/a-cluster.ts';
+import { PairSearch } from '../../tools/exploration/pair-search.ts';
 import { created, createdV2, shopMirror, upgrade } from '../mirrored-cluster.ts';
 import { harmsAt, isHealed } from './checks.ts';
 import { Core, type Rules } from './core.ts';
 import type { Scene } from './kernel.ts';
 import { type Fault, MOVES, type Move } from './moves.ts';
 import { newDaemon, tell } from './runner.ts';
-import { ValueMap } from './value-map.ts';
 import { type Budget, copyOf, HARMS, type Harm, type Machine, type World } from './world.ts';
 
 export type Scope = Readonly<Budget> & {
@@ -24,12 +23,6 @@ export type Scope = Readonly<Budget> & {
   readonly kinds: readonly Fault[];
 };
 
-/** `story` is a shortest history that ends in harm, with that harm as its last line. */
-export type Result = { readonly worlds: number; readonly story: readonly string[] | null };
-
-/** A move on one of the two machines. */
-type Turn = { readonly move: Move; readonly at: 0 | 1; readonly costs: keyof Budget | null };
-
 const BEFORE_FORMATTED = [
   ['a mark or a checkpoint is due', 0],
   ['an image of the disk is taken', 0],
@@ -38,28 +31,20 @@ const BEFORE_FORMATTED = [
   ['an operator asks for a full copy, and the planner gives it the group', 1],
 ] as const;
 
-export class Explorer {
+export class Explorer extends PairSearch<Harm, World, Scene> {
+  protected readonly first: World;
   readonly #core: Core;
-  readonly #turns: readonly Turn[];
-  readonly #first: World;
-  readonly #numbers = new ValueMap();
-  /** By the number of a world: where it was first reached from, and by which turn. */
-  readonly #parents: number[] = [];
-  readonly #arrivals: Turn[] = [];
-  /** By the number of a world: the next one on the fair schedule, or itself. */
-  readonly #successors: number[] = [];
-  readonly #isHealed: boolean[] = [];
 
   constructor({ start, kinds, ...budget }: Scope, rules: Rules) {
+    super({ moves: MOVES, budget, kinds, harms: HARMS });
     this.#core = new Core(rules);
-    this.#turns = MOVES.flatMap((move) => turnsOf(move, kinds));
     const first = this.#created(
       budget,
       start === 'upgraded' ? applyAll(created, upgrade) : createdV2,
     );
-    const settled = start === 'created' ? first : this.#followSchedule(first, []);
-    if (start === 'formatted') this.#first = BEFORE_FORMATTED.reduce(this.#settleAfter, settled);
-    else this.#first = start === 'upgraded' ? this.#withoutGenerations(settled) : settled;
+    const settled = start === 'created' ? first : this.followSchedule(first);
+    if (start === 'formatted') this.first = BEFORE_FORMATTED.reduce(this.settleAfter, settled);
+    else this.first = start === 'upgraded' ? this.#withoutGenerations(settled) : settled;
   }
 
   #withoutGenerations(settled: World): World {
@@ -71,86 +56,19 @@ export class Explorer {
       machine.disk.generation = null;
       machine.daemon = newDaemon(this.#core);
     }
-    for (const scene of this.#scenesOf(world)) tell(scene);
+    for (const scene of this.scenesOf(world)) tell(scene);
     return world;
   }
 
-  /** Makes a move that costs nothing, and follows the fair schedule. */
-  readonly #settleAfter = (world: World, [name, at]: readonly [string, 0 | 1]): World => {
-    const move = assertDefined(
-      MOVES.find((each) => each.name === name),
-      name,
-    );
-    return this.#followSchedule(this.#tell(world, { move, at, costs: null }, []), []);
-  };
+  protected copyOf = copyOf;
+  protected harmsAt = harmsAt;
+  protected isHealed = isHealed;
 
-  /** @param wanted the only harm that counts, for a negative control */
-  run(wanted?: Harm): Result {
-    const story = this.#search(wanted) ?? (wanted && wanted !== 'stuck' ? null : this.#findStuck());
-    return { worlds: this.#parents.length, story };
-  }
-
-  #search(wanted: Harm | undefined): readonly string[] | null {
-    this.#parents.push(this.#numbers.numberOf(this.#first));
-    let number = 0;
-    for (let level = [this.#first]; level.length > 0;) {
-      const nextLevel: World[] = [];
-      for (const world of level) {
-        const scenes = this.#scenesOf(world);
-        let successor: number | null = null;
-        for (const turn of this.#turns) {
-          const next = this.#after(scenes, turn);
-          if (next === null) continue;
-          const found = this.#numbers.numberOf(next);
-          if (turn.move.kind === 'fair') successor ??= found;
-          if (found < this.#parents.length) continue;
-          this.#parents.push(number);
-          this.#arrivals[found - 1] = turn;
-          nextLevel.push(next);
-          const harms = [next.harm, ...this.#scenesOf(next).flatMap(harmsAt)];
-          const harm = harms.find((each) => each !== null && each === (wanted ?? each));
-          if (harm) return [...this.#replay(found).story, HARMS[harm]];
-        }
-        this.#successors.push(successor ?? number);
-        this.#isHealed.push(scenes.every(isHealed));
-        number += 1;
-      }
-      level = nextLevel;
-    }
-    return null;
-  }
-
-  /** The schedule ends in a cycle, mostly of one world. Each world of that cycle must be healed. */
-  #findStuck(): readonly string[] | null {
-    const successorOf = (number: number) => this.#successors[number] ?? number;
-    const walkOf = new Int32Array(this.#successors.length).fill(-1);
-    for (let start = 0; start < walkOf.length; start += 1) {
-      let at = start;
-      for (; walkOf[at] === -1; at = successorOf(at)) walkOf[at] = start;
-      if (walkOf[at] !== start) continue;
-      const cycle = [at];
-      for (let next = successorOf(at); next !== at; next = successorOf(next)) cycle.push(next);
-      if (cycle.every((number) => this.#isHealed[number])) continue;
-      const { world, story } = this.#replay(start);
-      story.push('from now on, the schedule is fair');
-      this.#followSchedule(world, story);
-      return [...story, HARMS.stuck];
-    }
-    return null;
-  }
-
-  /** Null: the move is not possible. Afterwards, each daemon has looked at what has changed. */
-  #after(scenes: readonly [Scene, Scene], { move, at, costs }: Turn): World | null {
-    const before = scenes[at];
-    if ((costs !== null && before.world.budget[costs] === 0) || !move.when(before)) return null;
-    const world = copyOf(before.world);
-    const after = this.#scenesOf(world);
-    if (move.make(after[at]) === false) return null;
-    if (costs !== null) world.budget[costs] -= 1;
+  protected settle(after: readonly [Scene, Scene]): void {
+    const [{ world }] = after;
     if (world.late.length > 0) world.late = world.late.filter((late) => this.#mayLand(world, late));
     for (const scene of after) tell(scene);
     for (const scene of after) this.#keepBooks(scene);
-    return world;
   }
 
   /** Updates what only the checks know. */
@@ -173,7 +91,7 @@ export class Explorer {
     return this.#core.commit(log, command) !== 'refused';
   }
 
-  #scenesOf(world: World): [Scene, Scene] {
+  protected scenesOf(world: World): [Scene, Scene] {
     const core = this.#core;
     return [
       { core, world, me: world.machines[0] },
@@ -215,47 +133,12 @@ export class Explorer {
       covered: { written: null, committed: null },
       harm: null,
     };
-    for (const scene of this.#scenesOf(world)) tell(scene);
+    for (const scene of this.scenesOf(world)) tell(scene);
     return world;
   }
 
-  /** Until nothing is left to do, or a world comes again. */
-  #followSchedule(first: World, story: string[]): World {
-    const seen = new ValueMap();
-    let world = first;
-    for (let count = 0; seen.numberOf(world) === count; count += 1) {
-      const scenes = this.#scenesOf(world);
-      const turn = this.#turns.find(
-        (each) => each.move.kind === 'fair' && this.#after(scenes, each),
-      );
-      if (turn !== undefined) world = this.#tell(world, turn, story);
-    }
-    return world;
+  protected describe({ core, me: { node, daemon } }: Scene, { name, lane }: Move): string {
+    const task = lane && daemon && core.state(daemon.state).running[lane];
+    return `${node}: ${name}${task ? ` ${task.kind}` : ''}`;
   }
-
-  #replay(last: number): { world: World; story: string[] } {
-    const turns: Turn[] = [];
-    for (let at = last; at > 0; at = this.#parents[at] ?? 0)
-      turns.unshift(assertDefined(this.#arrivals[at - 1], 'a turn'));
-    const story: string[] = [];
-    const world = turns.reduce((before, turn) => this.#tell(before, turn, story), this.#first);
-    return { world, story };
-  }
-
-  #tell(world: World, turn: Turn, story: string[]): World {
-    const { name, lane } = turn.move;
-    const { node, daemon } = world.machines[turn.at];
-    const task = lane && daemon && this.#core.state(daemon.state).running[lane];
-    story.push(`${node}: ${name}${task ? ` ${task.kind}` : ''}`);
-    return assertDefined(this.#after(this.#scenesOf(world), turn), 'the same move');
-  }
-}
-
-function turnsOf(move: Move, kinds: readonly Fault[]): readonly Turn[] {
-  const { kind } = move;
-  const both = (costs: Turn['costs']) => ([0, 1] as const).map((at) => ({ move, at, costs }));
-  if (kind === 'fair' || kind === 'free') return both(null);
-  if (kind === 'writes' || kind === 'marks' || kind === 'assigns' || kind === 'images')
-    return both(kind);
-  return kinds.includes(kind) ? both('faults') : [];
 }

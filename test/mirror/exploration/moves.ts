@@ -1,12 +1,10 @@
-/**
- * All that can happen next. A `fair` move happens sooner or later, and a `free` one may never happen. Each other move
- * uses up a part of the budget. The first fair move that is possible is the schedule for the check of liveness.
- */
+/** All that can happen next. */
 import type { Command } from '../../../src/cluster/command.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
 import { FIRST_LEG_STATE, type Lane, type Task } from '../../../src/mirror/leg-state.ts';
 import { LINK_STALL_MS, MARK_EVERY_MS } from '../../../src/mirror/next-task.ts';
 import { assign } from '../../cluster/a-cluster.ts';
+import type { Move as AnyMove } from '../../tools/exploration/pair-search.ts';
 import { disarm, forget, withLegsOn } from '../mirrored-cluster.ts';
 import type { Scene } from './kernel.ts';
 import * as kernel from './kernel.ts';
@@ -29,15 +27,9 @@ export const FAULTS = [
 /** Only some scopes have the further ones. */
 export type Fault = (typeof FAULTS)[number] | 'restore' | 'repair';
 
-export type Move = {
-  readonly name: string;
-  readonly kind: 'fair' | 'free' | Exclude<keyof Budget, 'faults'> | Fault;
+export type Move = AnyMove<Scene, Exclude<keyof Budget, 'faults'> | Fault> & {
   /** The task that it is about. */
   readonly lane?: Lane;
-  /** Changes nothing. It spares the copy of the world for most moves that are not possible. */
-  readonly when: (scene: Scene) => boolean;
-  /** False: it is not possible after all. */
-  readonly make: (scene: Scene) => unknown;
 };
 
 const always = () => true;

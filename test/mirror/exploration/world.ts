@@ -4,9 +4,9 @@ import type { Generation } from '../../../src/cluster/mirror-generation.ts';
 import type { Epoch, NodeId } from '../../../src/lib/ids.ts';
 import type { Lane, TaskEnd } from '../../../src/mirror/leg-state.ts';
 import type { StackFacts } from '../../../src/mirror/port.ts';
+import type { LogId } from '../../tools/exploration/logs.ts';
 
-/** The numbers under which `Core` keeps a cluster state, and the state of one daemon's core. */
-export type LogId = number;
+/** The number under which `Core` keeps the state of one daemon's core. */
 export type StateId = number;
 
 /** dm-era's metadata: the present era, and the last one in which the chunk was written. 0: none. */

@@ -16,7 +16,7 @@ const PATTERNS_OF_RELEASE = {
   'mirror-upkeep':
     /#mirror-(snapshot|large|firewall|reader|interconnect|before-copy|grow|from-|encryption)/,
   'mirror-nodes': /#mirror-(restart|export|stuck|copy|split|blackout|lost|two|.*-dies|.*-writes)/,
-  'mirror-disks': /mirror|equal-legs/,
+  'mirror-disks': /mirror|equal-legs|replica\/exploration/,
   docker: /\/containers\/|\/container\.|\/firewalls\./,
   services: /\/resources\/|\/contract\/|nfs|container|storage-(services|stack)|other-builds/,
   fencing: /\/fencing\/|half-sent-write|path|udev|#third-hand|#stranger|#target-|#login-/,

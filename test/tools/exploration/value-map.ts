@@ -2,7 +2,7 @@
  * Gives numbers to plain values, by a fingerprint of 62 bits, and keeps no value. Among ten million values, two share a
  * fingerprint with a probability of 1 in 100,000. The names of fields are left out, so their order must be fixed.
  */
-import { PairMap } from '../../tools/exploration/tables.ts';
+import { PairMap } from './tables.ts';
 
 const TAGS = { null: -1, false: -2, true: -3, opens: -4, closes: -5, firstText: -6 } as const;
 
