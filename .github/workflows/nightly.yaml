@@ -18,7 +18,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        family: [mixed, storm, living, witness, volume, mirror, hiccups, one-network]
+        family: [mixed, storm, living, witness, volume, mirror, replicated, hiccups, one-network]
     steps:
       - uses: actions/checkout@v7
         with:

@@ -15,7 +15,7 @@ import { clusterStatus } from '../../../src/operator/status/status.ts';
 import { Cluster, INTERCONNECTS } from '../../tools/simulation/cluster.ts';
 import { startChecked } from '../../tools/simulation/expect-promises.ts';
 import { faultNamed } from '../../tools/simulation/faults.ts';
-import { LEG_NODES } from '../../tools/simulation/mirror/mirror.ts';
+import { LEG_NODES } from '../../tools/simulation/mirror/legs.ts';
 import { MirrorMount } from '../../tools/simulation/mirror/mirror-mount.ts';
 import type { Setting } from '../../tools/simulation/script.ts';
 import { replayed } from '../trace/a-trace.ts';

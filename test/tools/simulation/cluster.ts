@@ -29,10 +29,12 @@ import { Effects } from './effects.ts';
 import type { LedgerFile } from './ledger.ts';
 import { epochOf, Lun } from './lun.ts';
 import { Machine } from './machine.ts';
+import type { SimulatedLegs } from './mirror/legs.ts';
 import { SimulatedMirror } from './mirror/mirror.ts';
 import type { GroupMount } from './mount.ts';
 import { SimulatedNetwork } from './network.ts';
 import { olderFounding } from './older-founding.ts';
+import { SimulatedDatabase } from './replica/database.ts';
 import { lengthenGrants, type Sabotage } from './sabotage.ts';
 import { San } from './san.ts';
 import { Score } from './score.ts';
@@ -78,6 +80,9 @@ export class Cluster {
   readonly luns: readonly Lun[];
   readonly volumes: readonly Volume[];
   readonly mirrors: readonly SimulatedMirror[];
+  readonly databases: readonly SimulatedDatabase[];
+  /** The mirrors and the replicated databases. */
+  readonly legs: readonly SimulatedLegs[];
   readonly clients: readonly Client[];
   readonly tcp = new SimulatedTcp(this);
   /** By group: the data in the directory of its service. Missing: there are none. */
@@ -118,7 +123,7 @@ export class Cluster {
     this.witness = new SimulatedWitness(this.san);
     this.checkers = new Checkers((...what) => this.report(...what), this.timeouts);
     const withDisks = options.groups.filter(
-      ({ volume, mirror }) => volume === undefined && !mirror,
+      ({ volume, mirror, replicated }) => volume === undefined && !mirror && !replicated,
     );
     const luns = withDisks.map(({ name, paths, target, queues = true }) => {
       const ignoreExisting = this.sabotage.has('register-and-ignore');
@@ -142,6 +147,10 @@ export class Cluster {
     this.mirrors = options.groups
       .filter(({ mirror }) => mirror)
       .map(({ name }) => new SimulatedMirror(this, name, fork()));
+    this.databases = options.groups
+      .filter(({ replicated }) => replicated)
+      .map(({ name }) => new SimulatedDatabase(this, name, fork()));
+    this.legs = [...this.mirrors, ...this.databases];
     this.luns = [...luns, ...this.volumes.map(({ lun }) => lun)];
   }
 
@@ -151,7 +160,7 @@ export class Cluster {
       machine.log = machine.log.copy(olderFounding(this.configOf(machine.name)));
     for (const machine of this.machines) machine.powerOn();
     for (const client of this.clients) client.start();
-    for (const mirror of this.mirrors) void mirror.create();
+    for (const legs of this.legs) void legs.create();
     this.tcp.start();
   }
 
@@ -205,9 +214,17 @@ export class Cluster {
     return this.mirrors.find((mirror) => mirror.group === group);
   }
 
+  databaseUnder(group: string): SimulatedDatabase | undefined {
+    return this.databases.find((database) => database.group === group);
+  }
+
+  legsUnder(group: string): SimulatedLegs | undefined {
+    return this.legs.find((legs) => legs.group === group);
+  }
+
   /** How far the takeovers of the group's storage have come. */
   #fenceOf(group: string): Pick<Lun, 'takenBy' | 'unfencedSince'> {
-    const takenBy = this.mirrorUnder(group)?.checker.takenBy;
+    const takenBy = this.legsUnder(group)?.checker.takenBy;
     return takenBy === undefined ? this.lun(group) : { takenBy, unfencedSince: null };
   }
 
@@ -465,7 +482,7 @@ export class Cluster {
 
   judgeMounts(group: string): void {
     // An old owner keeps its mount of a mirror, whose writes are held.
-    if (this.mirrorUnder(group) !== undefined) return;
+    if (this.legsUnder(group) !== undefined) return;
     const { target } = this.lun(group);
     const { reservation, registrations } = target.inspect();
     const mounts = this.machines.flatMap(({ name, kernel }) => {
@@ -535,7 +552,7 @@ export class Cluster {
     this.#committedIndex = index;
     this.checkers.lease.committed(after, (node) => this.machine(node).hostNow);
     this.checkers.claims.committed(Object.values(after.groups));
-    for (const mirror of this.mirrors) mirror.committed(after);
+    for (const legs of this.legs) legs.committed(after);
     this.history.push(...history);
     for (const line of history) {
       this.checkers.power.committed(line);

@@ -52,6 +52,8 @@ const CONTROLS: readonly (readonly [Sabotage, RegExp, ScenarioName])[] = [
     'restored legs',
   ],
   ['export-refuses', /the mirror heals/, 'mirror'],
+  ['asynchronous-commits', /a current leg has every record/, 'replicated'],
+  ['no-rewind', /no standby has diverged/, 'replicated'],
   ['fsync', /acknowledged/, 'applications'],
 ];
 /** Power loss of the target takes keys and reservation away. */

@@ -1,4 +1,4 @@
-/** The volumes and groups of a simulated cluster. A group has a disk, a mirror or a volume, an address and a ledger. */
+/** The volumes and groups of a simulated cluster. A group has a disk, legs or a volume, an address and a ledger. */
 import type {
   GroupDefinition,
   Parameter,
@@ -8,7 +8,8 @@ import type {
 import { DEFAULT_POLICY } from '../../../src/cluster/policy.ts';
 import { MANIFESTS } from '../../../src/resources/manifests.ts';
 import { VOLUME_DISK } from '../../../src/resources/storage/disk/manifest.ts';
-import { LEG_NODES, legDeviceOf, MIRROR_RESOURCE } from './mirror/mirror.ts';
+import { LEG_NODES, MIRROR_RESOURCE } from './mirror/legs.ts';
+import { legDeviceOf } from './mirror/mirror.ts';
 import type { DiskSetting, GroupSetting, VolumeSetting } from './script.ts';
 
 type Parameters = Readonly<Record<string, Parameter>>;
@@ -48,6 +49,16 @@ function mirrorOf({ name }: DiskSetting): ResourceDefinition {
   return resource(MIRROR_RESOURCE, 'mirror', [], { legs });
 }
 
+function storageOf(setting: GroupSetting): readonly ResourceDefinition[] {
+  const { name, volume } = setting;
+  const directory = `/srv/${name}`;
+  if (volume !== undefined) return [resource('data', 'volume', [], { volume })];
+  if (setting.replicated)
+    return [resource(MIRROR_RESOURCE, 'replicated', [], { directory, nodes: [...LEG_NODES] })];
+  const disk = setting.mirror ? mirrorOf(setting) : diskOf(setting);
+  return [disk, resource('data', 'filesystem', [disk.name], { directory })];
+}
+
 export function volumeOf(setting: VolumeSetting, defaults = false): VolumeDefinition {
   const { name: volume, nodes, onExpulsion } = setting;
   const filesystem = { type: 'gfs2', directory: `/srv/${volume}`, options: [] } as const;
@@ -74,13 +85,12 @@ export function groupOf(
   setting: GroupSetting,
   { preferred, nodes, address, defaults }: Surroundings,
 ): GroupDefinition {
-  const { name, volume, policy = DEFAULT_POLICY } = setting;
+  const { name, policy = DEFAULT_POLICY } = setting;
   const power = setting.powerFence ? [powerFenceOf(name, nodes)] : [];
-  const disk = setting.mirror ? mirrorOf(setting) : diskOf(setting);
-  const storage =
-    volume === undefined
-      ? [disk, resource('data', 'filesystem', [disk.name], { directory: `/srv/${name}` })]
-      : [resource('data', 'volume', [], { volume })];
+  const storage = storageOf(setting);
+  const below = setting.replicated ? MIRROR_RESOURCE : 'data';
+  const needs = [below, 'ip', ...power.map((resource) => resource.name)];
+  const data = setting.replicated && { directory: `/srv/${name}/data` };
   return {
     group: name,
     preferred,
@@ -88,11 +98,7 @@ export function groupOf(
     resources: [
       ...storage,
       resource('ip', 'floating-ip', [], { address }),
-      resource('app', setting.service ? 'postgresql' : 'application', [
-        'data',
-        'ip',
-        ...power.map((resource) => resource.name),
-      ]),
+      resource('app', setting.service ? 'postgresql' : 'application', needs, data),
       ...power,
     ].map((resource) => ({
       ...resource,

@@ -18,6 +18,7 @@ import { networkFaults } from './faults/networks.ts';
 import { hastyFaults, operatorFaults } from './faults/operators.ts';
 import { powerFaults } from './faults/power.ts';
 import { pulseFaults, stalledStreams } from './faults/pulse.ts';
+import { replicaFaults } from './faults/replicas.ts';
 import { resourceFaults, stubbornStart } from './faults/resources.ts';
 import { serviceDataFaults } from './faults/service-data.ts';
 import { quirkFaults, storageFaults } from './faults/storage.ts';
@@ -78,6 +79,7 @@ export const FAULTS: readonly Fault[] = [
   ...volumeFaults,
   ...mirrorFaults,
   ...standbyFaults,
+  ...replicaFaults,
   ...powerFaults,
   ...pulseFaults,
   ...hiccupFaults,

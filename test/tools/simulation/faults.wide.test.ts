@@ -5,6 +5,7 @@ import { Cluster, INTERCONNECTS } from './cluster.ts';
 import { claimTaken } from './faults/claims.ts';
 import { editFaults } from './faults/edits.ts';
 import { mirrorFaults, standbyFaults } from './faults/mirrors.ts';
+import { replicaFaults } from './faults/replicas.ts';
 import { serviceDataFaults } from './faults/service-data.ts';
 import { volumeFaults } from './faults/volumes.ts';
 import { witnessFaults } from './faults/witness.ts';
@@ -84,12 +85,13 @@ describe('a calm cluster', () => {
 });
 
 describe('a fault', () => {
-  // The tests of the witness, volumes, mirrors, service data, edits and claims show the effects of the other faults.
+  // The tests of the witness, volumes, legs, service data, edits and claims show the effects of the other faults.
   const others = [
     ...witnessFaults,
     ...volumeFaults,
     ...mirrorFaults,
     ...standbyFaults,
+    ...replicaFaults,
     ...serviceDataFaults,
     ...editFaults,
     claimTaken,

@@ -23,6 +23,7 @@ const USAGE = `usage: npm run sim -- [options]
   --family NAME mixed (default); storm: many groups, whose owners are struck down as they serve;
                 living: a storm while operators work on the cluster; witness: a storm on two servers;
                 volume: a storm on volumes that all nodes write; mirror: a storm on mirrored disks;
+                replicated: a storm on databases with a standby;
                 hiccups: only trouble that passes by itself; one-network: the others with one interconnect
   --faults LIST only these (names with commas); --faults list prints them
   --trace FILE  writes the last history for holdfast debug replay

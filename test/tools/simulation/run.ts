@@ -235,7 +235,7 @@ class History {
 
   /** No operator helps. A leg that has often failed may be in its longest pause. */
   async #mirrorsHeal(): Promise<void> {
-    for (const mirror of this.#cluster.mirrors) {
+    for (const mirror of this.#cluster.legs) {
       if (await this.#pass(() => mirror.isRedundant, 2 * LIVE_LIMIT_MS)) mirror.judgeLegs();
       else if (!this.#isBroken)
         this.#cluster.report('the mirror heals', 'world', `${mirror.group} has one leg`);
@@ -322,7 +322,7 @@ class History {
       Object.assign(machine.log, { syncMs: 1, nextFails: 'no' });
       if (machine.log.full) machine.setLogFull(false);
       cluster.san.heal(name);
-      for (const mirror of cluster.mirrors) mirror.heal(name);
+      for (const legs of cluster.legs) legs.heal(name);
       machine.setSlow(0);
       machine.continueDaemon();
       machine.thaw();

@@ -35,6 +35,10 @@ export const ALL_SABOTAGES = [
   'copy-skips-a-chunk',
   /** The checkpoint of a copy claims four chunks too many. */
   'checkpoint-overstates',
+  /** The commits of a replicated database do not wait for its standby. */
+  'asynchronous-commits',
+  /** An old primary becomes a standby with its data as they are. */
+  'no-rewind',
   /** A leg that gets an old image keeps its newest generation. */
   'restore-keeps-generation',
 ] as const;

@@ -3,7 +3,7 @@
  * and watches the drivers. Clocks do not drift, disks have no quirks, and all checkers watch as ever.
  */
 import type { GroupDefinition, VolumeDefinition } from '../../../src/cluster/definition.ts';
-import { isMirror } from '../../../src/cluster/mirror.ts';
+import { isMirror, isReplicated } from '../../../src/cluster/mirror.ts';
 import { volumesUsedBy } from '../../../src/cluster/volume-queries.ts';
 import type { NodeConfig } from '../../../src/config/types.ts';
 import type { News } from '../../../src/daemon/effects.ts';
@@ -131,6 +131,7 @@ function settingOf(options: ScenarioClusterOptions): Setting {
         target: {},
         ...(volume && { volume }),
         ...(mirror && { mirror }),
+        ...(group.resources.some(isReplicated) && { replicated: true }),
         ...(group.resources.some(({ type }) => type === 'postgresql') && { service: true }),
       };
     }),

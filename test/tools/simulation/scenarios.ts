@@ -98,6 +98,7 @@ const SCENARIOS = {
     safetyMs: 35_000,
     strikes: interruptedCopies,
   },
+  replicated: { family: 'replicated', groups: 1, safetyMs: 12_000 },
   hiccups: { family: 'hiccups' },
   'paused arrays': { ...slow, faults: ['array-paused'] },
   'paused owners': { ...slow, faults: ['storage-paused'] },

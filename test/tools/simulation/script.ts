@@ -13,10 +13,19 @@ import { AIMS, strikeOf, weighed } from './drawing.ts';
 import { standbyFaults } from './faults/mirrors.ts';
 import { powerFaults } from './faults/power.ts';
 import { pulseFaults } from './faults/pulse.ts';
+import { replicaFaults } from './faults/replicas.ts';
 import { FAULTS, type FaultName, MIXED_FAULTS } from './faults.ts';
 import { hiccupStrikes, withHiccups } from './hiccups.ts';
 import type { Sabotage } from './sabotage.ts';
-import { LIVING, MIRRORED, SHARING, STORM, type StormFault, WITNESSED } from './storm.ts';
+import {
+  LIVING,
+  MIRRORED,
+  REPLICATED,
+  SHARING,
+  STORM,
+  type StormFault,
+  WITNESSED,
+} from './storm.ts';
 
 export type DiskSetting = {
   readonly name: string;
@@ -32,6 +41,8 @@ export type GroupSetting = DiskSetting & {
   readonly volume?: string;
   /** Its disk is a mirror, with legs on node1 and node2. */
   readonly mirror?: true;
+  /** Its service is a replicated database, with legs on node1 and node2. */
+  readonly replicated?: true;
   readonly powerFence?: true;
   /** Its application is a service, with a record of its data. */
   readonly service?: true;
@@ -140,7 +151,7 @@ export type ScriptOptions = {
   readonly powerFence?: boolean;
   /** `mixed` only: each application is a service. */
   readonly services?: true;
-  /** `mirror` only: all faults strike the standby, and must do no harm. Default: in each fifth seed. */
+  /** `mirror` and `replicated` only: all faults strike the standby, and must do no harm. Default: in each fifth seed. */
   readonly sickStandby?: boolean;
 };
 
@@ -155,6 +166,7 @@ const LONG_LEASE_EVERY: Partial<Record<Family, number>> = {
   witness: 20,
   volume: 5,
   mirror: 5,
+  replicated: 5,
 };
 const BMC_GAP_MS: Millis = 5_000;
 
@@ -163,6 +175,7 @@ const BMC_GAP_MS: Millis = 5_000;
  * one node, and whoever owns most of them is struck down as soon as it serves. `living`: a
  * storm with the faults of `faults/living.ts` as well. `witness`: a storm on two servers and a witness.
  * `volume`: a storm on one or two volumes, and on the groups that use them. `mirror`: a storm on one or two mirrors.
+ * `replicated`: the same on replicated databases.
  * `hiccups`: no real fault, and the default settings. `one-network`: the other families with a single interconnect.
  * Unless `faults` are chosen, half of the seeds of the other families have hiccups too.
  */
@@ -173,16 +186,19 @@ export const FAMILIES = [
   'witness',
   'volume',
   'mirror',
+  'replicated',
   'hiccups',
   'one-network',
 ] as const;
 export type Family = (typeof FAMILIES)[number];
 
+const hasLegs = (family: Family | undefined) => family === 'mirror' || family === 'replicated';
+
 export function scriptOf(options: ScriptOptions): Script {
   if (options.family === 'hiccups') return hiccupsOf(options);
   if (options.family === 'one-network') return oneNetworkOf(options);
   const { sickStandby = options.seed % 5 === 4 } = options;
-  if (options.family === 'mirror' && sickStandby) return sickStandbyOf(options);
+  if (hasLegs(options.family) && sickStandby) return sickStandbyOf(options);
   const script = realFaultsOf(options);
   const { faults, seed, pulse = faults === undefined && Math.floor(seed / 2) % 3 > 0 } = options;
   const whole = pulse ? withPulse(script, options) : script;
@@ -255,7 +271,7 @@ function realFaultsOf(options: ScriptOptions): Script {
   if (family === 'mixed') return powerFence ? withPowerFence(mixedOf(options)) : mixedOf(options);
   if (family === 'witness') return witnessedOf(options);
   if (family === 'volume') return sharingOf(options);
-  if (family === 'mirror') return mirroredOf(options);
+  if (hasLegs(family)) return mirroredOf(options);
   return stormOf(options, family === 'living' ? LIVING : STORM);
 }
 
@@ -383,8 +399,12 @@ function mirroredOf(options: ScriptOptions): Script {
     groups = 1 + random.below(2),
     safetyMs = 30_000,
   } = options;
-  const script = stormOf({ ...options, nodes, groups, safetyMs }, MIRRORED);
-  const mirrored = script.setting.groups.map((group) => ({ ...group, mirror: true as const }));
+  const [faults, legs] =
+    options.family === 'replicated'
+      ? ([REPLICATED, { replicated: true, service: true }] as const)
+      : ([MIRRORED, { mirror: true }] as const);
+  const script = stormOf({ ...options, nodes, groups, safetyMs }, faults);
+  const mirrored = script.setting.groups.map((group) => ({ ...group, ...legs }));
   const stretch = 1 + random.below(8);
   const strikes = script.strikes.map((strike) => ({ ...strike, atMs: strike.atMs * stretch }));
   return {
@@ -396,12 +416,16 @@ function mirroredOf(options: ScriptOptions): Script {
   };
 }
 
-/** With the default settings, one fault after the other strikes the standby of a mirror. */
+/** With the default settings, one fault after the other strikes the standby. */
 function sickStandbyOf(options: ScriptOptions): Script {
   const { seed, safetyMs = 60_000 } = options;
   const script = mirroredOf({ ...options, groups: 1, safetyMs, faults: [] });
   const random = seededRandom(seed + 2 ** 29);
-  const allowed = standbyFaults.filter(({ name }) => options.faults?.includes(name) ?? true);
+  const faults =
+    options.family === 'replicated'
+      ? [...standbyFaults.filter(({ name }) => !name.startsWith('standby-leg-')), ...replicaFaults]
+      : standbyFaults;
+  const allowed = faults.filter(({ name }) => options.faults?.includes(name) ?? true);
   const strikes: Strike[] = [];
   for (let atMs = 0; atMs < safetyMs && allowed.length > 0;) {
     const { name: fault, longestMs } = weighed(random, allowed);
@@ -424,7 +448,7 @@ function leaseOf({ seed, leaseMs, family = 'mixed' }: ScriptOptions): Pick<Setti
 /** In each fifth history of these families, a daemon that comes back soon after a crash adopts its groups. */
 function comebackOf({ seed, comebackMs, family }: ScriptOptions): Pick<Setting, 'comebackMs'> {
   if (comebackMs !== undefined) return { comebackMs };
-  const comesBack = family === 'living' || family === 'volume' || family === 'mirror';
+  const comesBack = family === 'living' || family === 'volume' || hasLegs(family);
   return comesBack && seed % 5 === 0 ? { comebackMs: 100 } : {};
 }
 

@@ -13,7 +13,7 @@ it.each(seeds(4, 60))('every promise holds: npm run sim -- --seed %i', async (se
   expect(acknowledged).toBeGreaterThan(0);
 });
 
-for (const name of ['storm', 'living', 'witness', 'volume', 'mirror'] as const) {
+for (const name of ['storm', 'living', 'witness', 'volume', 'mirror', 'replicated'] as const) {
   it.each(seeds(2, 6))(`every promise holds in the scenario "${name}", seed %i`, async (seed) => {
     await expectGuaranteesKept(scenarioScript(name, seed));
   });

@@ -86,11 +86,15 @@ export class ServiceAgent extends ApplicationAgent {
     }
     records.stamp(definition.name, identity, stamp);
     checkers.serviceData.launched(group, node, content);
+    this.launching(context);
     const outcome = await super.up(definition, context);
     while (outcome.status === 0 && context.awaitsAddresses?.())
       await clock.after(LOOK_EVERY_MS, signal);
     return outcome;
   }
+
+  /** The checks have passed, and the server is launched in this instant. */
+  protected launching(_context: ActionContext): void {}
 
   #decide({ name }: ResourceDefinition, { group, dataRecords }: ActionContext): DataDecision {
     const data = this.#cluster.serviceData.get(group);

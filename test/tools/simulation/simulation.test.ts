@@ -27,6 +27,7 @@ describe('the faults', () => {
       for (const { fault } of scriptOf({ seed, family: 'living' }).strikes) drawn.add(fault);
       for (const { fault } of scriptOf({ seed, family: 'volume' }).strikes) drawn.add(fault);
       for (const { fault } of scriptOf({ seed, family: 'mirror' }).strikes) drawn.add(fault);
+      for (const { fault } of scriptOf({ seed, family: 'replicated' }).strikes) drawn.add(fault);
       for (const { fault } of scriptOf({ seed, family: 'hiccups' }).strikes) drawn.add(fault);
     }
     expect(FAULTS.filter(({ name }) => !drawn.has(name))).toEqual(DIRECTED_FAULTS);

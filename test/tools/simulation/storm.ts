@@ -5,7 +5,8 @@
 
 import type { Millis } from '../../../src/lib/ids.ts';
 import { livingFaults } from './faults/living.ts';
-import { mirrorFaults } from './faults/mirrors.ts';
+import { bothLosePower, mirrorFaults } from './faults/mirrors.ts';
+import { replicaFaults } from './faults/replicas.ts';
 import { volumeFaults } from './faults/volumes.ts';
 import { witnessFaults } from './faults/witness.ts';
 import type { Fault } from './faults.ts';
@@ -85,8 +86,8 @@ export const SHARING: readonly StormFault[] = [
 
 const OF_SHARED_STORAGE = /^(san-|target-|late-|write-error)/;
 
-/** A storm on mirrors, which use no storage network. */
-export const MIRRORED: readonly StormFault[] = [
+/** Legs use no storage network. */
+const ON_LEGS: readonly StormFault[] = [
   ...SHARING.filter(
     ({ fault }) =>
       !OF_SHARED_STORAGE.test(fault) && !volumeFaults.some(({ name }) => name === fault),
@@ -96,7 +97,15 @@ export const MIRRORED: readonly StormFault[] = [
   { fault: 'log-error', rate: 2, longestMs: 1, blow: false },
   { fault: 'start-hangs', rate: 1, longestMs: 800, blow: false },
   { fault: 'patchwork', rate: 2, longestMs: 2_000, blow: false },
-  ...mirrorFaults.map(betweenBlows),
+];
+
+export const MIRRORED: readonly StormFault[] = [...ON_LEGS, ...mirrorFaults.map(betweenBlows)];
+
+/** The crash of a primary counts as a blow, because it may fail the group over. */
+export const REPLICATED: readonly StormFault[] = [
+  ...ON_LEGS,
+  { fault: 'application-dies', rate: 12, longestMs: 1, blow: true },
+  ...[bothLosePower, ...replicaFaults].map(betweenBlows),
 ];
 
 function betweenBlows({ name, rate, longestMs }: Fault): StormFault {

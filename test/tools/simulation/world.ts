@@ -25,8 +25,8 @@ import type { Machine } from './machine.ts';
 import { SimulatedMirrorPort } from './mirror/port.ts';
 import { Mount } from './mount.ts';
 import { fenceProgramsOf } from './power.ts';
+import { DatabaseAgent } from './replica/agent.ts';
 import { SanDevice } from './san-device.ts';
-import { ServiceAgent } from './service-agent.ts';
 import { GroupFile } from './volume/group-file.ts';
 
 /** Some day: every history begins on it. */
@@ -50,8 +50,9 @@ export function worldOf(parts: Parts): Omit<World, 'record' | 'crash'> {
   const quiet = (): void => undefined;
   const say = (event: string, facts: object = {}): void => cluster.score.note(name, event, facts);
   let secrets = 0;
-  // The codec checks the length of a mirror's secret.
-  const secretLength = cluster.mirrors.length > 0 ? 64 : 0;
+  // The codec checks the form of a pairing's secret.
+  const inForm = (secret: string): string =>
+    cluster.legs.length > 0 ? Buffer.from(secret).toString('hex').padEnd(64, '0') : secret;
   return {
     clock,
     log: machine.log.open(clock),
@@ -69,6 +70,7 @@ export function worldOf(parts: Parts): Omit<World, 'record' | 'crash'> {
         new SimulatedMirrorPort(assertDefined(cluster.mirrorUnder(group), 'a mirror'), parts),
       held: () => cluster.mirrors.flatMap((mirror) => mirror.heldBy(parts.kernel)),
     },
+    beforeCopy: { runBeforeCopy: async () => {} },
     encryption: {
       prepareTrial: async () => ({
         run: async () => !cluster.mirrors.some((mirror) => mirror.blocksEncryption),
@@ -79,7 +81,7 @@ export function worldOf(parts: Parts): Omit<World, 'record' | 'crash'> {
     agents: agentsOf(parts),
     guardian,
     logger: { debug: quiet, info: say, warn: say, error: say, flush: () => Promise.resolve() },
-    secret: () => `${name}-${life}-${++secrets}`.padEnd(secretLength, '.'),
+    secret: () => inForm(`${name}-${life}-${++secrets}`),
     wallMs: () => EPOCH_MS + cluster.clock.now() + cluster.wallSkewMs,
     observe: (news) => cluster.heard(machine, news),
     selfFence: (cause) => machine.selfFence(cause),
@@ -117,6 +119,8 @@ function agentsOf({ machine, kernel, clock, random }: Parts): Agents {
       });
     },
     fileOf: (group, epoch) => {
+      const database = cluster.databaseUnder(group);
+      if (database !== undefined) return database.inKernel(kernel).primary ?? undefined;
       const shared = cluster.volumeUnder(group)?.on(name);
       return shared ? new GroupFile(shared, group, epoch) : kernel.mounts.get(group);
     },
@@ -154,7 +158,7 @@ function agentsOf({ machine, kernel, clock, random }: Parts): Agents {
     ['filesystem', new FilesystemAgent(options)],
     ['floating-ip', new AddressAgent(options)],
     ['application', new ApplicationAgent(options)],
-    ['postgresql', new ServiceAgent(options, cluster)],
+    ['postgresql', new DatabaseAgent(options, cluster)],
     ['systemd', new ApplicationAgent(options)],
   ]);
   return cluster.agentsOf(standard, options);

@@ -4,6 +4,7 @@
  * that an owner runs through, none of them of negative length.
  */
 
+import { isReplicated } from '../../../../src/cluster/mirror.ts';
 import type { ClusterState, HistoryEntry } from '../../../../src/cluster/state.ts';
 import { volumesUsedBy } from '../../../../src/cluster/volume-queries.ts';
 import type { Phase } from '../../../../src/lib/phases.ts';
@@ -46,7 +47,9 @@ export class HistoryChecker {
       if (!wasServed) continue;
       const { definition } = state.groups[group] ?? {};
       const isOnVolume = definition !== undefined && volumesUsedBy(definition).length > 0;
-      for (const phase of isOnVolume ? PHASES_ON_A_VOLUME : OWNERS_PHASES) {
+      const mounts = definition?.resources.some(isReplicated) !== true;
+      const phases = OWNERS_PHASES.filter((phase) => mounts || phase !== 'mount');
+      for (const phase of isOnVolume ? PHASES_ON_A_VOLUME : phases) {
         const some = timings.filter((timing) => timing.phase === phase);
         if (some.length === 0) this.#report('timeline', to, `${group} epoch ${epoch}: no ${phase}`);
         for (const { durationMs } of some) {

@@ -2,7 +2,7 @@
 import type { Millis } from '../../../../src/lib/ids.ts';
 import type { Fault, Target } from '../faults.ts';
 import type { DiskTrouble } from '../mirror/leg-disk.ts';
-import { LEG_NODES } from '../mirror/mirror.ts';
+import { LEG_NODES } from '../mirror/legs.ts';
 import { hostFaults } from './hosts.ts';
 
 function troubled({ cluster, group, machine }: Target, trouble: DiskTrouble): () => void {
@@ -46,7 +46,7 @@ const longCopy: Fault = {
 };
 
 /** The second machine returns up to two seconds after the first one. */
-const bothLosePower: Fault = {
+export const bothLosePower: Fault = {
   name: 'both-lose-power',
   rate: 6,
   longestMs: 700,
@@ -106,7 +106,7 @@ export const standbyFaults: readonly Fault[] = [
   rate,
   longestMs: LONGEST_STANDBY_FAULT_MS,
   begin: (target) => {
-    const machine = target.cluster.mirrorUnder(target.group)?.standby;
+    const machine = target.cluster.legsUnder(target.group)?.standby;
     return machine && begin({ ...target, machine });
   },
 }));

@@ -1,20 +1,17 @@
-/** The mirror of one group: its disks, what each kernel holds of it, and the operator who creates it. */
+/** The mirror of one group: its disks, and what each kernel holds of it. */
 import { currentLegs, type MirrorName, mirrorOf } from '../../../../src/cluster/mirror.ts';
 import type { ClusterState } from '../../../../src/cluster/state.ts';
 import type { Epoch, Millis } from '../../../../src/lib/ids.ts';
 import type { Random } from '../../../../src/lib/random.ts';
 import type { BeforeCopyCommand } from '../../../../src/mirror/port.ts';
-import { MirrorChecker } from '../checkers/mirror.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Kernel } from '../kernel.ts';
 import type { Machine } from '../machine.ts';
 import { DATA_CHUNKS, FORMAT, type Image, LegDisk, METADATA } from './leg-disk.ts';
+import { LEG_NODES, RETRY_MS, SimulatedLegs } from './legs.ts';
 import type { Export, Link } from './link.ts';
 import { MirrorMount } from './mirror-mount.ts';
 import type { Stack } from './stack.ts';
-
-export const LEG_NODES = ['node1', 'node2'] as const;
-export const MIRROR_RESOURCE = 'disk';
 
 export function legDeviceOf(group: string): string {
   return `/dev/leg-${group}`;
@@ -22,14 +19,9 @@ export function legDeviceOf(group: string): string {
 
 export type KernelMirror = { stack: Stack | null; link: Link | null; export: Export | null };
 
-const RETRY_MS: Millis = 200;
 const COPY_PAUSE_MS = { usual: 8, throttled: 1_500 } as const;
 
-export class SimulatedMirror {
-  readonly cluster: Cluster;
-  readonly group: string;
-  readonly name: MirrorName;
-  readonly checker: MirrorChecker;
+export class SimulatedMirror extends SimulatedLegs {
   /** A firewall drops the encrypted packets between all nodes. */
   blocksEncryption = false;
   /** Each secret that an export has had. */
@@ -49,15 +41,8 @@ export class SimulatedMirror {
   #restoredUnnoticed: readonly string[] = [];
 
   constructor(cluster: Cluster, group: string, random: Random) {
-    this.cluster = cluster;
-    this.group = group;
-    this.name = { group, resource: MIRROR_RESOURCE };
+    super(cluster, group);
     this.#random = random;
-    this.checker = new MirrorChecker(
-      cluster.report,
-      group,
-      (node) => this.disk(node).durableRecords,
-    );
     // A disk is blank only at its start, so the first copy must be a full one.
     this.disk(LEG_NODES[1]).put(METADATA - 1, { epoch: 0, records: ['of an earlier use'] });
   }
@@ -140,12 +125,6 @@ export class SimulatedMirror {
     return LEG_NODES.flatMap((node) => this.on(node)?.export ?? []);
   }
 
-  /** The machine that has a leg, and does not own the group. */
-  get standby(): Machine {
-    const [first, second] = LEG_NODES;
-    return this.cluster.machine(this.cluster.owner(this.group)?.name === second ? first : second);
-  }
-
   get isRedundant(): boolean {
     return this.checker.current.length === 2 && this.differingChunks() !== null;
   }
@@ -191,18 +170,6 @@ export class SimulatedMirror {
     this.checker.compared(this.differingChunks() ?? []);
   }
 
-  /** The operator repeats `holdfast mirror create` on the first node until it succeeds. */
-  async create(): Promise<void> {
-    const via = this.cluster.machine(LEG_NODES[0]);
-    for (;;) {
-      await this.cluster.clock.after(RETRY_MS);
-      const state = via.daemon?.driver.replica.state;
-      if (state?.groups[this.group] === undefined) continue;
-      if (mirrorOf(state, this.name) !== null) return;
-      await this.#tryToCreate(via, state.clusterId ?? '').catch(() => undefined); // A node has not answered.
-    }
-  }
-
   /** As `holdfast mirror verify --repair` does. It may be lost. */
   askForFullCopy(machine: Machine): void {
     const node = machine.name;
@@ -210,7 +177,11 @@ export class SimulatedMirror {
     if (machine.daemon) void machine.runtime.submit(command, RETRY_MS);
   }
 
-  async #tryToCreate({ runtime, name: source }: Machine, cluster: string): Promise<void> {
+  protected durableOn(node: string): readonly string[] {
+    return this.disk(node).durableRecords;
+  }
+
+  protected async tryToCreate({ runtime, name: source }: Machine, cluster: string): Promise<void> {
     const id = `mirror-${this.group}`;
     const legIds: Record<string, string> = {};
     for (const node of LEG_NODES) {
