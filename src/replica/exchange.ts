@@ -41,6 +41,8 @@ export const invitationSchema = z.object({
   limits: table(counter),
   /** The owner has logical slots that can follow a failover. */
   syncsSlots: z.boolean(),
+  /** Those that it has now. */
+  failoverSlots: list(name).optional(),
   /** Their directories, which a full copy replaces. */
   tablespaces: list(text),
   /** For the progress of a full copy. */
@@ -53,6 +55,10 @@ export type Invitation = z.infer<typeof invitationSchema>;
 export const updateSchema = z.object({
   /** The segments from here on may be missing in the archive. Null: the server archives nothing. */
   unarchivedFrom: counter.nullable(),
+  /** The same for the history files of this timeline and the later ones. Missing: all are archived. */
+  unarchivedTimeline: counter.optional(),
+  /** The WAL files that an operator still has to compare with the archive. */
+  interrupted: list(name).optional(),
   /** After a failover, a rewind of the old owner needs the WAL from here on. */
   checkpoint: counter,
   /** Missing: the standby has them. */

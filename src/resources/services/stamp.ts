@@ -59,9 +59,11 @@ export async function renewStamp(
   own: Mark,
   { seal = [], loss }: Pick<DataStamp, 'seal'> & Pick<Mark, 'loss'> = {},
 ): Promise<void> {
-  if (site.copied !== undefined) return;
-  const atMs = Math.max(Date.now(), own.stamp.atMs + 1);
   const marker = `${site.directory}/${MARKER}`;
+  // The marker's time also paces the audits. A start must not wait for that.
+  if (site.copied !== undefined)
+    return setup.isOfStart ? undefined : await setup.run('touch', '-c', marker);
+  const atMs = Math.max(Date.now(), own.stamp.atMs + 1);
   const line = loss === undefined ? `${atMs}` : `${atMs} loss ${loss.join()}`;
   await setup.run('sh', '-c', OVERWRITE, marker, line, `${TOKEN_BYTES + 1}`);
   proposeStamp(own.identity, { atMs, ...(seal.length > 0 && { seal }) });

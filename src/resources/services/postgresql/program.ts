@@ -15,6 +15,7 @@ import { loginFiles, places, watchedPaths } from './places.ts';
 import { probe, readiness } from './probe.ts';
 import { psql } from './psql.ts';
 import { replacing } from './replacing.ts';
+import { reportHole } from './replication/archive.ts';
 import { PostgresqlLeg } from './replication/leg.ts';
 import { FIRST_VERSION, ROLE, unsupported } from './replication/names.ts';
 import { rememberSettings } from './settings.ts';
@@ -141,6 +142,7 @@ export const service: Service = {
       await rememberSettings(site, setup);
       await checkpointTablespaces(site, setup);
       await reportInterrupted(site, setup);
+      await reportHole(site, setup);
     },
     usage: (current) => usage(site, current),
     overrides: () => overrides(site, setup),

@@ -42,7 +42,7 @@ const GRACE_MS: Readonly<Record<'replicas' | 'archive', Millis>> = {
 
 /** These publish a segment only when it is whole. */
 const SAFE_TO_KILL = /\b(pgbackrest|barman|wal-g)\b/;
-const KEPT = '.interrupted';
+export const KEPT = '.interrupted';
 /** In the directory $0. The archiver takes the history files first, and then the oldest segment. */
 const KEEP = `${WRITE_WHOLE}; cd "$0"
 for name in $(ls pg_wal/archive_status | sed -n 's/[.]ready$//p' | awk '/history/ || !seen++'); do
@@ -111,6 +111,6 @@ export async function reportInterrupted({ directory }: Site, setup: Setup): Prom
   );
   if (kept === '') return;
   throw unsuitable(
-    `a stop has interrupted archive_command; compare the archive with ${kept}, and then remove that file`,
+    `a stop or a failover has interrupted archive_command; compare the archive with ${kept}, and then remove that file`,
   );
 }

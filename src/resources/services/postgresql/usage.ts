@@ -10,6 +10,7 @@ import { overridden } from '../remarks.ts';
 import type { Setup } from '../setup.ts';
 import { collationOf, defaultCollations, OTHER_COLLATIONS } from './collations.ts';
 import { itemsOf, psql, type Row, rowsIn, selectJson } from './psql.ts';
+import { remarkOn, risksOf } from './replication/remarks.ts';
 import { ONLY_IN_RECOVERY } from './replication/standby-options.ts';
 
 /** The values that the next start would get. */
@@ -98,5 +99,9 @@ export async function overrides(site: Site, setup: Setup): Promise<readonly stri
   const all = (await rowsOf(OVERRIDDEN, site, setup)) ?? [];
   const rows = all.filter(([name]) => !ONLY_IN_RECOVERY.includes(name));
   const enforced = Object.fromEntries(rows.map(([name, value]) => [name, value]));
-  return overridden(enforced, (setting) => rows.find(([name]) => name === setting)?.[2]);
+  const risks = site.copied === undefined ? null : await rowsOf(risksOf(site), site, setup);
+  return [
+    ...overridden(enforced, (setting) => rows.find(([name]) => name === setting)?.[2]),
+    ...(risks ?? []).map((risk) => remarkOn(risk, site)),
+  ];
 }

@@ -3,16 +3,17 @@
  * the top of the data directory, if its name ends in `.conf`, or if a setting names it. It must lie in the directory of
  * the `replicated` resource, so a node's own keys and includes belong outside.
  *
- * The server's user reads and writes each file.
+ * The server's user reads each file. It also writes it, unless only root controls the file's directory.
  */
 import { hash } from 'node:crypto';
 import { dirname, relative, resolve } from 'node:path';
 import { isEqual } from '../../../../lib/equal.ts';
 import { stat } from '../../../../linux/files.ts';
+import { exposedPart } from '../../../../linux/host/trusted-path.ts';
 import { isWithin } from '../../../../linux/mounts.ts';
 import { MOST_SETTINGS_BYTES, type Settings } from '../../../../replica/exchange.ts';
 import type { LegPlace } from '../../legs.ts';
-import { DRAFT, WRITE_WHOLE } from '../../setup.ts';
+import { DRAFT, type Setup, WRITE_WHOLE } from '../../setup.ts';
 import { MEMO } from '../settings.ts';
 import { allIncludes, readSettingsFiles } from '../settings-files.ts';
 import { programOf } from './control-file.ts';
@@ -48,8 +49,11 @@ const LIST = `find "$0/" -mindepth 1 -maxdepth 1 ${IS_SETTING} -print0 &&
 find "$0/" -mindepth 1 -maxdepth 3 -type d '(' -name base -o -name global -o -name 'pg_*' ! -name '*.d' -o ! -readable ')' \\
   -prune -o -name '*.conf' ${IS_SETTING} -print0 || exit
 for path; do [ ! -f "$path" ] || find "$path" ${IS_SETTING} -print0; done`;
-const PRINT = `for path; do stat -Lc%a "$path" && base64 -w0 "$path" && echo . || exit; done`;
-const WRITE = `${WRITE_WHOLE}; mkdir -p "$(dirname "$0")" && base64 -d > "$0.tmp" && write_whole "$0" "$1" < "$0.tmp"
+/** The copy belongs to the server's user, and PostgreSQL refuses a key of its own that others may read. */
+const PRINT = `for path; do { [ ! -O "$path" ] && echo 600 || stat -Lc%a "$path"; } && base64 -w0 "$path" && echo . || exit; done`;
+/** Writes the file $0 with the mode $1 and the owner $2. */
+const WRITE = `${WRITE_WHOLE}; umask 022; mkdir -p "$(dirname "$0")" && umask 077 && base64 -d > "$0.tmp" &&
+write_whole "$0" "$1" < "$0.tmp" && chown -h "$2" "$0"
 status=$?; rm -f "$0.tmp"; exit $status`;
 
 type Reading = {
@@ -84,7 +88,7 @@ export class CarriedSettings {
 
   /** On the standby. `finish` may change the files once more. */
   async apply(place: LegPlace, wanted: Settings, finish: () => Promise<void>): Promise<void> {
-    const { site, setup } = place;
+    const { site } = place;
     this.#applied = null;
     const { files: own } = (await readFiles(place)).settings;
     for (const file of wanted.files) {
@@ -93,22 +97,20 @@ export class CarriedSettings {
       if (own.some((each) => isEqual(textOf(each), textOf(file)))) continue;
       const content = file.content.toBase64();
       const mode = (file.mode & 0o777).toString(8);
-      const { status, stderr } = await setup.askWith(
-        content,
-        'sh',
-        '-c',
-        `umask 077; ${WRITE}`,
-        path,
-        mode,
-      );
+      const write = ['sh', '-c', WRITE, path, mode, `+${site.account.uid}`];
+      const { status, stderr } = await (await writerOf(path, place)).askWith(content, ...write);
       if (status !== 0) throw stepFailure(`${path} cannot be written: ${causeIn(stderr)}`);
     }
     const removed = own.filter(({ path }) => !wanted.files.some((file) => file.path === path));
-    if (removed.length > 0)
-      await setup.run('rm', '-f', '--', ...removed.map(({ path }) => resolve(site.copied, path)));
+    for (const path of removed.map((file) => resolve(site.copied, file.path)))
+      await (await writerOf(path, place)).run('rm', '-f', path);
     await finish();
     this.#applied = { ...(await readFiles(place)), digest: wanted.digest };
   }
+}
+
+async function writerOf(path: string, { setup }: LegPlace): Promise<Setup> {
+  return (await setup.wait(exposedPart(dirname(path)))) === null ? setup.asRoot : setup;
 }
 
 const textOf = ({ path, mode, content }: Settings['files'][number]) => [

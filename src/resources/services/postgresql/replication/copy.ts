@@ -12,6 +12,7 @@ import type { LegReading } from '../../../../replica/exchange.ts';
 import type { Following } from '../../../../replica/port.ts';
 import type { ApplicationRun } from '../../../programs/application-run.ts';
 import type { LegPlace } from '../../legs.ts';
+import { entriesOf } from '../../places.ts';
 import { WRITE_WHOLE } from '../../setup.ts';
 import { programOf, readControl } from './control-file.ts';
 import { readLeg, setCopying, writeGeneration } from './leg-files.ts';
@@ -43,8 +44,9 @@ const RECOVERY = [
 ];
 /** Prints where the links of the data directory $0 lead. */
 const LINKED = `for link in "$0/pg_wal" "$0"/pg_tblspc/*; do [ ! -L "$link" ] || realpath -mz "$link"; done`;
-/** The slots of an earlier primary would keep WAL for ever, and would collide with the copies of the owner's. */
-const FINISH = `${WRITE_WHOLE}; cd "$0" && rm -rf recovery.signal pg_replslot/* && write_whole standby.signal 600 < /dev/null`;
+/** In the data directory $0. Only the slots that match the pattern $1 stay. */
+const FINISH = `${WRITE_WHOLE}; cd "$0" && rm -f recovery.signal &&
+find pg_replslot/ -mindepth 1 -maxdepth 1 ! -name "$1" -exec rm -r {} + && write_whole standby.signal 600 < /dev/null`;
 
 /** The login is bound to the TLS channel, so the certificate needs no authority. */
 export function connectionOf({ host, place }: Pick<Copy, 'host' | 'place'>, name: string): string {
@@ -65,10 +67,13 @@ export async function copyData(copy: Copy): Promise<CopyKind> {
   const { place, lineage, invitation } = copy;
   const reading = await readLeg(place);
   let kind = kindOfCopy(reading, copy);
+  for (const path of invitation.tablespaces) await prepareTablespace(place, path, reading.holds);
   if (kind !== 'none') await setCopying(place, true);
   if (kind === 'rewind' && !(await rewind(copy))) kind = 'full';
   if (kind === 'full') await copyInFull(copy);
-  await place.setup.run('sh', '-c', FINISH, place.site.directory);
+  // The slots of an earlier primary would keep WAL for ever, and would collide with the copies of the owner's.
+  const ofStandby = invitation.syncsSlots ? '*' : SLOT;
+  await place.setup.run('sh', '-c', FINISH, place.site.directory, kind === 'none' ? ofStandby : '');
   if (kind === 'none') return kind;
   // The copy has brought the owner's generation, which these data have not reached.
   const first = { lineage, pairing: 0, count: 0 };
@@ -140,8 +145,30 @@ async function copyInFull(copy: Copy): Promise<void> {
   ]);
 }
 
-/** The directory itself stays, because it may be a mount point. Root creates it only where no other user has a say. */
-async function makeEmpty({ site, setup }: LegPlace, path: string): Promise<void> {
+/**
+ * A replay or a rewind fails without the directory, and a full copy empties it.
+ *
+ * @throws HoldfastError REPLICA_DIRECTORY_HAS_DATA
+ */
+async function prepareTablespace(place: LegPlace, path: string, holds: LegReading['holds']) {
+  const ofLeg = holds === 'nothing' ? [] : ['!', '-name', 'PG_*'];
+  const first = [...entriesOf(path), ...ofLeg, '-print', '-quit'];
+  const foreign = await place.setup.read(...first);
+  if (foreign !== '') {
+    const detail = `${foreign} lies in the directory of a tablespace`;
+    throw new HoldfastError('REPLICA_DIRECTORY_HAS_DATA', { detail });
+  }
+  await makeOwn(place, path);
+}
+
+/** The directory itself stays, because it may be a mount point. */
+async function makeEmpty(place: LegPlace, path: string): Promise<void> {
+  await makeOwn(place, path);
+  await place.setup.run('find', `${path}/`, '-mindepth', '1', '-delete');
+}
+
+/** Root creates the directory only where no other user has a say. */
+async function makeOwn({ site, setup }: LegPlace, path: string): Promise<void> {
   if (!isWithin(path, site.copied) || path === site.copied)
     throw stepFailure(`${path} lies outside ${site.copied}`);
   if ((await setup.wait(exposedPart(dirname(path)))) !== null) await setup.run('mkdir', '-p', path);
@@ -149,7 +176,6 @@ async function makeEmpty({ site, setup }: LegPlace, path: string): Promise<void>
     await setup.wait(makeDirectory(path));
     await setup.asRoot.giveTo(`${site.account.name}:${site.account.group}`, path);
   }
-  await setup.run('find', `${path}/`, '-mindepth', '1', '-delete');
   await setup.run('chmod', 'g-w,o=', path);
 }
 

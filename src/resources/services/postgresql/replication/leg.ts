@@ -21,7 +21,8 @@ import type { Leg, LegPlace, LegTools } from '../../legs.ts';
 import { localAccess } from '../local-access.ts';
 import { holderOfLock } from '../locks.ts';
 import { settingOf } from '../settings.ts';
-import { archiveTheRest, firstUnarchived } from './archive.ts';
+import { archiveTheRest, gatherArchive } from './archive.ts';
+import { ArchiveDuplicates } from './archive-duplicates.ts';
 import { CarriedSettings } from './carried-settings.ts';
 import { readControl, readControlFields } from './control-file.ts';
 import { probeDisk, spaceOf } from './disk.ts';
@@ -66,6 +67,7 @@ export class PostgresqlLeg implements Leg {
   #role: Role | null | undefined;
   #sample: Sample | null = null;
   #archiving: Archiving | null = null;
+  #duplicates: ArchiveDuplicates | null = null;
 
   constructor(tools: LegTools) {
     const session = this.#session;
@@ -148,10 +150,9 @@ export class PostgresqlLeg implements Leg {
     // A smart shutdown waits for every session.
     if ((await lockState(place)) === 'stopping') return this.#session.close();
     await this.#readArchiving();
-    await this.#session.query(
-      place,
-      dropSlotIfLarge(await spaceOf(place), place.site.server.version),
-    );
+    await this.#session.query(place, dropSlotIfLarge(await spaceOf(place), place.site));
+    await this.#duplicates?.tend(place);
+    await this.#primary.letSlotsAdvance(place);
     if (!this.#primary.isOnCopy || (await this.#settings.read(place)).fault !== null) return;
     await this.#turns.run('role', () => this.#primary.tell(place, this.#required));
     signalIfRunning(mark, 'SIGHUP');
@@ -161,10 +162,11 @@ export class PostgresqlLeg implements Leg {
     const place = this.#found?.place ?? (await this.#tools.locate(NEVER));
     const { isOn, segmentBytes } = this.#archiving ?? (await archivingOfFiles(place));
     const checkpoint = (await readControl(place))?.redo ?? 0;
-    const unarchivedFrom = isOn ? await firstUnarchived(place, segmentBytes, checkpoint) : null;
+    const archive = await gatherArchive(place, segmentBytes, checkpoint);
     const { settings, fault } = await this.#settings.read(place);
     const isDue = fault === null && settings.digest !== digest;
-    return { unarchivedFrom, checkpoint, ...(isDue && { settings }) };
+    const off = !isOn && { unarchivedFrom: null };
+    return { ...archive, ...off, checkpoint, ...(isDue && { settings }) };
   }
 
   async follow(following: Following, signal: AbortSignal): Promise<void> {
@@ -281,11 +283,16 @@ export class PostgresqlLeg implements Leg {
   /** The first call for each primary also hands the archiver what the old primary may have left. */
   async #readArchiving(): Promise<void> {
     if (this.#archiving !== null) return;
-    const { place } = this.#server;
+    const { place, mark } = this.#server;
     const { settings, timeline } = await this.#primary.facts(place);
     const segmentBytes = Number(settings['wal_segment_size']);
-    await this.#turns.run('archive', () => archiveTheRest(place, { segmentBytes, timeline }));
-    this.#archiving = { isOn: settings['archive_mode'] !== 'off', segmentBytes };
+    const wal = { segmentBytes, timeline };
+    // A reload wakes the archiver, which would otherwise look within a minute.
+    if (await this.#turns.run('archive', () => archiveTheRest(place, wal)))
+      signalIfRunning(mark, 'SIGHUP');
+    const isOn = settings['archive_mode'] !== 'off';
+    this.#archiving = { isOn, segmentBytes };
+    this.#duplicates = isOn ? new ArchiveDuplicates(this.#session, wal) : null;
   }
 
   async #findServer(): Promise<void> {

@@ -18,6 +18,8 @@ export const COPYING = 'holdfast.copying';
 /** In the data directory, so that a backup takes them along. */
 export const GENERATION = 'holdfast.generation';
 export const UNARCHIVED = 'holdfast.unarchived';
+/** It follows the owner as a setting does, and so does its removal. */
+export const ARCHIVE_HOLE = 'holdfast.archive-hole';
 
 export const FIRST_VERSION = 15;
 export const FIRST_WITH_FAILOVER_SLOTS = 17;

@@ -10,7 +10,8 @@ import { lchown, readFile, rename, rm, writeFile } from '../../../../linux/files
 import type { LegPlace } from '../../legs.ts';
 import type { Site } from '../../port.ts';
 import { WRITE_WHOLE } from '../../setup.ts';
-import { FIRST_WITH_FAILOVER_SLOTS, SLOT, standbyName } from './names.ts';
+import { hasFailoverSlots } from './logical-slots.ts';
+import { SLOT, standbyName } from './names.ts';
 
 const roleSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('primary'), required: z.int().nullable() }),
@@ -43,11 +44,10 @@ export const ownOptions = (site: Site): readonly string[] => [
 ];
 
 /** A subscriber must not get a row that the standby lacks, so logical slots wait for it as the commits do. */
-export function valuesOfPrimary({ server }: Site, required: number | null): Values {
-  const hasFailoverSlots = Number(server.version) >= FIRST_WITH_FAILOVER_SLOTS;
+export function valuesOfPrimary(site: Site, required: number | null): Values {
   return {
     synchronous_standby_names: required === null ? '' : standbyName(required),
-    ...(hasFailoverSlots && { synchronized_standby_slots: required === null ? '' : SLOT }),
+    ...(hasFailoverSlots(site) && { synchronized_standby_slots: required === null ? '' : SLOT }),
   };
 }
 

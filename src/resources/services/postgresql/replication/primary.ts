@@ -7,8 +7,14 @@ import type { Invitation } from '../../../../replica/exchange.ts';
 import type { Sample } from '../../../../replica/port.ts';
 import type { LegPlace } from '../../legs.ts';
 import { LIMITS } from './control-file.ts';
+import {
+  COPY_SLOTS_WITHIN_MS,
+  FAILOVER_SLOTS,
+  hasFailoverSlots,
+  LET_SLOTS_ADVANCE,
+} from './logical-slots.ts';
 import { closeLogin, endSessions, openLogin, turnTlsOn } from './login.ts';
-import { FIRST_WITH_FAILOVER_SLOTS, ROLE, standbyName, stepFailure, unsupported } from './names.ts';
+import { ROLE, standbyName, stepFailure, unsupported } from './names.ts';
 import { removeOverrides, valuesOfPrimary, writeOwnSettings } from './own-settings.ts';
 import { queryApart, type Session } from './session.ts';
 import { CREATE_SLOT } from './slot.ts';
@@ -71,6 +77,7 @@ const END_WITHIN_MS: Millis = 5_000;
 export class Primary {
   /** The user's files have an error, so the server runs with a copy of their other lines. */
   #isOnCopy = false;
+  #confirmedMs: Millis | null = null;
   readonly #session: Session;
   readonly #clock: Clock;
 
@@ -107,8 +114,10 @@ export class Primary {
       `select pg_reload_conf(); ${CREATE_SLOT}; ${CHECKPOINT_ON_NEW_TIMELINE}`,
     );
     const size = 'select sum(pg_database_size(oid)) from pg_database';
+    const slots = syncsSlots(place, facts) ? await this.#session.query(place, FAILOVER_SLOTS) : '';
     return {
       password,
+      failoverSlots: slots.match(/\w+/g) ?? [],
       identifier,
       limits: Object.fromEntries(Object.keys(LIMITS).map((name) => [name, Number(settings[name])])),
       syncsSlots: syncsSlots(place, facts),
@@ -120,9 +129,10 @@ export class Primary {
   /** The first half of `ReplicaPort.require`. */
   async keepOnly(place: LegPlace, pairing: number): Promise<void> {
     const keepsPassword = syncsSlots(place, await this.facts(place));
-    const isStream = `backend_type = 'walsender' and application_name = '${standbyName(pairing)}'`;
-    const streams = `select count(*) from pg_stat_activity where usename = '${ROLE}' and ${isStream}`;
-    await this.#session.query(place, `${closeLogin(keepsPassword)}${endSessions(isStream)}`);
+    // The worker that copies logical slots has this name too. It would lose its work, and pause for ten seconds.
+    const isOfPairing = `application_name = '${standbyName(pairing)}'`;
+    const streams = `select count(*) from pg_stat_replication where usename = '${ROLE}' and ${isOfPairing}`;
+    await this.#session.query(place, `${closeLogin(keepsPassword)}${endSessions(isOfPairing)}`);
     const count = await this.#session.query(place, streams);
     if (count !== '1') throw stepFailure(`${count} standbys are connected`);
   }
@@ -167,7 +177,16 @@ export class Primary {
    */
   async confirm(place: LegPlace): Promise<number> {
     const position = `select pg_current_wal_flush_lsn() - '0/0'`;
-    return Number(await queryApart(place, `checkpoint; checkpoint; ${position}`));
+    const confirmed = Number(await queryApart(place, `checkpoint; checkpoint; ${position}`));
+    this.#confirmedMs = this.#clock.now();
+    return confirmed;
+  }
+
+  /** While a new standby may wait for its copies of the slots (`logical-slots.ts`). */
+  async letSlotsAdvance(place: LegPlace): Promise<void> {
+    const isNew =
+      this.#confirmedMs !== null && this.#clock.now() < this.#confirmedMs + COPY_SLOTS_WITHIN_MS;
+    if (isNew && hasFailoverSlots(place.site)) await this.#session.query(place, LET_SLOTS_ADVANCE);
   }
 }
 
@@ -175,8 +194,7 @@ const namesOf = (required: number | null): string =>
   required === null ? '' : standbyName(required);
 
 function syncsSlots({ site }: LegPlace, { settings }: Facts): boolean {
-  const isNewEnough = Number(site.server.version) >= FIRST_WITH_FAILOVER_SLOTS;
-  return isNewEnough && settings['wal_level'] === 'logical';
+  return hasFailoverSlots(site) && settings['wal_level'] === 'logical';
 }
 
 function refuseUnfit({ site }: LegPlace, { settings, tablespaces }: Facts): void {

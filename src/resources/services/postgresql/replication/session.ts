@@ -18,7 +18,8 @@ set synchronous_commit = local; set default_transaction_read_only = off;
 set default_transaction_isolation = 'read committed';
 set statement_timeout = 0; set idle_session_timeout = 0; set lock_timeout = '2s';
 set log_statement = none; set log_duration = off; set log_min_duration_statement = -1;
-set log_min_duration_sample = -1; set log_transaction_sample_rate = 0; set log_min_error_statement = panic;`;
+set log_min_duration_sample = -1; set log_transaction_sample_rate = 0; set log_min_error_statement = panic;
+select 'set transaction_timeout = 0' from pg_settings where name = 'transaction_timeout' \\gexec\n`;
 const END = 'holdfast: end of answer\n';
 
 type Turn = PromiseWithResolvers<string>;

@@ -3,7 +3,9 @@
  * its slot itself before it fills the disk. That costs a full copy, or leaves the archive to the primary.
  */
 import type { Space } from '../../../../replica/port.ts';
-import { FIRST_WITH_FAILOVER_SLOTS, lsnOf, SLOT } from './names.ts';
+import type { Site } from '../../port.ts';
+import { hasFailoverSlots } from './logical-slots.ts';
+import { lsnOf, SLOT } from './names.ts';
 
 const OURS = `from pg_replication_slots where slot_name = '${SLOT}'`;
 const POSITION =
@@ -12,6 +14,7 @@ const POSITION =
 const MOST_SHARE = 0.25;
 /** A standby that copies logical slots also keeps VACUUM from removing rows. One that is gone does so this long. */
 const LONGEST_HOLD = '1 hour';
+const END_WITHIN_MS = 500;
 
 export const CREATE_SLOT = `select count(pg_drop_replication_slot(slot_name)) ${OURS}
     and not active and (wal_status = 'lost' or restart_lsn is null);
@@ -23,12 +26,14 @@ export const advanceSlot = (position: number): string =>
   `select count(pg_replication_slot_advance(slot_name, least(${lsnOf(position)}, pg_last_wal_replay_lsn())))
     ${OURS} and restart_lsn < least(${lsnOf(position)}, pg_last_wal_replay_lsn())`;
 
-export function dropSlotIfLarge({ bsize, blocks, bavail }: Space, version: string): string {
+/** A standby that is connected can fall behind without a limit too, unless the commits wait for it. */
+export function dropSlotIfLarge({ bsize, blocks, bavail }: Space, site: Site): string {
   const mostBytes = Math.floor(bsize * Math.min(blocks * MOST_SHARE, bavail));
-  const holdsRows =
-    Number(version) >= FIRST_WITH_FAILOVER_SLOTS
-      ? `coalesce(xmin, catalog_xmin) is not null and inactive_since < now() - interval '${LONGEST_HOLD}'`
-      : 'false';
-  return `select count(pg_drop_replication_slot(slot_name)) ${OURS}
-    and not active and (${POSITION} - restart_lsn > ${mostBytes} or ${holdsRows})`;
+  const isLarge = `${POSITION} - restart_lsn > ${mostBytes}`;
+  const holdsRows = hasFailoverSlots(site)
+    ? `coalesce(xmin, catalog_xmin) is not null and inactive_since < now() - interval '${LONGEST_HOLD}'`
+    : 'false';
+  return `select count(pg_terminate_backend(active_pid, ${END_WITHIN_MS})) ${OURS} and ${isLarge}
+      and active_pid in (select pid from pg_stat_replication where sync_state <> 'sync');
+    select count(pg_drop_replication_slot(slot_name)) ${OURS} and not active and (${isLarge} or ${holdsRows})`;
 }

@@ -54,5 +54,12 @@ export async function standbyOptions(place: LegPlace, { limits }: Invitation) {
     if (Number(await settingOf(name, site, setup)) < least) raised[name] = least;
   }
   const trigger = site.server.version === '15' && { promote_trigger_file: '' };
-  return optionsOf({ ...OF_STANDBY, ...trigger, ...raised });
+  // On a primary, both values mean the same. A standby would archive each file a second time.
+  const isAlways = (await settingOf('archive_mode', site, setup)) === 'always';
+  return optionsOf({
+    ...OF_STANDBY,
+    ...trigger,
+    ...raised,
+    ...(isAlways && { archive_mode: 'on' }),
+  });
 }

@@ -1,4 +1,5 @@
 /** The steps of the node whose server is the standby, up to its promotion. Reference: src/replica/README.md. */
+import { isEqual } from '../../../../lib/equal.ts';
 import { HoldfastError } from '../../../../lib/error.ts';
 import type { Millis } from '../../../../lib/ids.ts';
 import { textOf } from '../../../../linux/kernel-files.ts';
@@ -16,12 +17,13 @@ import { ApplicationRun } from '../../../programs/application-run.ts';
 import type { LegPlace, LegTools } from '../../legs.ts';
 import { removeStaleLocks } from '../locks.ts';
 import { rememberSettings } from '../settings.ts';
-import { leaveArchiveToOwner, noteUnarchived } from './archive.ts';
+import { type ArchiveUpdate, leaveArchiveToOwner, noteArchive } from './archive.ts';
 import type { CarriedSettings } from './carried-settings.ts';
 import { readControlFields } from './control-file.ts';
 import { type Copy, connectionOf, copyData, tryLogin } from './copy.ts';
 import { advanceGeneration, setCopying } from './leg-files.ts';
-import { causeIn, FIRST_WITH_FAILOVER_SLOTS, SLOT, standbyName, stepFailure } from './names.ts';
+import { COPY_SLOTS_WITHIN_MS, FAILOVER_SLOTS, hasFailoverSlots } from './logical-slots.ts';
+import { causeIn, SLOT, standbyName, stepFailure } from './names.ts';
 import {
   ownOptions,
   removeOverrides,
@@ -61,8 +63,10 @@ export class Standby {
   #isStreaming = false;
   /** No server has followed since the last full copy, so another one would not help a server that exits. */
   #isFreshCopy = false;
-  /** What the file among the data says. Undefined: that is not known. */
-  #unarchivedFrom: number | null | undefined;
+  /** What the files among the data say. Null: that is not known. */
+  #archive: ArchiveUpdate | null = null;
+  /** The owner's slots that this leg waits for. `untilMs` is set when it could otherwise become current. */
+  #awaited: { readonly slots: readonly string[]; untilMs?: Millis } = { slots: [] };
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -88,7 +92,8 @@ export class Standby {
     await rememberSettings(place.site, place.setup);
     const role = { kind: 'standby', pairing, launch: launchOf(place) } as const;
     await writeOwnSettings(place, role, valuesOfStandby(copy));
-    [this.#isStreaming, this.#unarchivedFrom] = [false, undefined];
+    [this.#isStreaming, this.#archive] = [false, null];
+    this.#awaited = { slots: invitation.failoverSlots ?? [] };
     launching();
     await this.#launch(run, [...command, ...options], copy);
     await this.#untilStreaming(run, copy);
@@ -98,7 +103,7 @@ export class Standby {
   /** Resolves with the digest of the leg's settings. */
   async accept(place: LegPlace, server: ProcessMark, update: Update, space: Space) {
     const { session, settings } = this.#parts;
-    const { unarchivedFrom, checkpoint, generation } = update;
+    const { unarchivedFrom, unarchivedTimeline, interrupted, checkpoint, generation } = update;
     this.#isStreaming = true;
     if (
       update.settings !== undefined &&
@@ -108,15 +113,19 @@ export class Standby {
       signalIfRunning(server, 'SIGHUP');
       await rememberSettings(place.site, place.setup);
     }
-    if (unarchivedFrom !== this.#unarchivedFrom) await noteUnarchived(place, unarchivedFrom);
-    this.#unarchivedFrom = unarchivedFrom;
+    const archive = { unarchivedFrom, unarchivedTimeline, interrupted };
+    if (!isEqual(archive, this.#archive)) await noteArchive(place, archive);
+    this.#archive = archive;
     // It admits no session before its data are consistent. A leg that is about to become current must have its slot.
     if (session.isOpen || generation !== undefined || (await lockState(place)) === 'ready') {
       const keptFrom = Math.min(checkpoint, unarchivedFrom ?? Infinity);
-      const drop = dropSlotIfLarge(space, place.site.server.version);
+      const drop = dropSlotIfLarge(space, place.site);
       await session.query(place, [CREATE_SLOT, advanceSlot(keptFrom), drop, RESUME].join(';'));
     }
-    if (generation !== undefined) await advanceGeneration(place, generation);
+    if (generation !== undefined) {
+      await this.#requireSlots(place, server);
+      await advanceGeneration(place, generation);
+    }
     return (await settings.digest(place)) ?? 'unknown';
   }
 
@@ -139,6 +148,23 @@ export class Standby {
     }
     await writeOwnSettings(place, role, values);
     signalIfRunning(server, 'SIGHUP');
+  }
+
+  /** @throws HoldfastError MIRROR_BUSY for a while, if a promotion would lose a slot with `failover = true` */
+  async #requireSlots(place: LegPlace, server: ProcessMark): Promise<void> {
+    const { session, tools } = this.#parts;
+    const awaited = this.#awaited;
+    if (awaited.slots.length === 0) return;
+    awaited.untilMs ??= tools.clock.now() + COPY_SLOTS_WITHIN_MS;
+    const copied = (await session.query(place, FAILOVER_SLOTS)).split('\n');
+    const missing = awaited.slots.find((slot) => !copied.includes(slot));
+    if (missing === undefined || tools.clock.now() >= awaited.untilMs) {
+      this.#awaited = { slots: [] };
+      return;
+    }
+    // The worker that copies the slots doubles its pause after each try, and a reload ends that pause.
+    signalIfRunning(server, 'SIGHUP');
+    throw new HoldfastError('MIRROR_BUSY', { detail: `it copies the slot ${missing}` });
   }
 
   /** The server binds to the floating addresses now, because it cannot add an address after its start. */
@@ -196,7 +222,6 @@ function valuesOfStandby(copy: Copy): Values {
   const { place, pairing, invitation } = copy;
   const connection = connectionOf(copy, standbyName(pairing));
   const onOrOff = invitation.syncsSlots ? 'on' : 'off';
-  const hasFailoverSlots = Number(place.site.server.version) >= FIRST_WITH_FAILOVER_SLOTS;
   return {
     // So a promotion need not wait until the checkpointer has loaded a change.
     ...valuesOfPrimary(place.site, null),
@@ -204,6 +229,6 @@ function valuesOfStandby(copy: Copy): Values {
     primary_slot_name: SLOT,
     wal_retrieve_retry_interval: '4s',
     hot_standby_feedback: onOrOff,
-    ...(hasFailoverSlots && { sync_replication_slots: onOrOff }),
+    ...(hasFailoverSlots(place.site) && { sync_replication_slots: onOrOff }),
   };
 }
