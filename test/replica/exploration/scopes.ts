@@ -31,6 +31,7 @@ export const SMALL_SCOPES: Readonly<Record<string, Scope>> = {
     generations: 1,
     assigns: 1,
   },
+  'two wrong suspicions, with a commit': { ...QUIET, writes: 1, assigns: 2 },
   'any fault, with a commit': { ...QUIET, writes: 1, faults: 1 },
   'the death of a daemon during the first pairing': {
     ...FIRST_PAIRING,
@@ -41,7 +42,6 @@ export const SMALL_SCOPES: Readonly<Record<string, Scope>> = {
 };
 
 export const LARGE_SCOPES: Readonly<Record<string, Scope>> = {
-  'two wrong suspicions, with a commit': { ...QUIET, writes: 1, assigns: 2 },
   'any fault during the first pairing, with a commit': { ...FIRST_PAIRING, writes: 1, faults: 1 },
   'any fault and a takeover, with a commit': { ...QUIET, writes: 1, assigns: 1, faults: 1 },
   'any two faults': { ...QUIET, faults: 2 },

@@ -36,7 +36,7 @@ export function mayFailOver({ node, clock }: ReplicaWorld, name: MirrorName): bo
   const { state } = node.replica;
   const group = groupOf(state, name.group);
   if (group === null) return false;
-  const view = node.detection.view(clock.now(), []);
+  const view = node.detection.view(clock.now(), [name.group]);
   return failsOverAfterCrash({
     state,
     view,
