@@ -1,12 +1,15 @@
 /** Three nodes of Holdfast that run one service with the file of `holdfast recipe`. */
 import { DEFAULT_TIMEOUTS, VIRTUAL_MACHINE_TIMEOUTS } from '../../src/cluster/timing.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
+import type { MirrorStatus } from '../../src/operator/api/schemas.ts';
 import { MANIFESTS } from '../../src/resources/manifests.ts';
 import { FailoverLab } from '../../test/tools/lab/failover-lab.ts';
+import { until } from '../../test/tools/lab/kernel/index.ts';
 import type { Lab } from '../../test/tools/lab/lab.ts';
 import { FLOATING_IP, GROUP, MOUNT_POINT } from '../../test/tools/lab/lab-config.ts';
 import { startGroup } from '../../test/tools/lab/loop/site.ts';
 import { openLab } from '../../test/tools/lab/open-lab.ts';
+import { formatLegs, mountLeg, replicatedIn } from '../../test/tools/lab/setups/replicated.ts';
 import type { Resource } from '../../test/tools/lab/workloads/workload.ts';
 import { COMPILER } from '../../test/tools/sandbox/needs.ts';
 import { faultNamed } from '../failover/faults.ts';
@@ -50,8 +53,11 @@ export async function startCluster(
 ): Promise<Cluster> {
   const { workload } = service;
   const program = await buildClients(service, lab.directory);
+  const isReplicated = options.setUp === 'replicated';
+  if (isReplicated) await formatLegs(lab);
   const all = await FailoverLab.start({
     lab,
+    ...(isReplicated && { afterBoot: mountLeg }),
     groups: [],
     timeouts: options.setUp === 'virtual' ? VIRTUAL_MACHINE_TIMEOUTS : DEFAULT_TIMEOUTS,
     clients: false,
@@ -62,10 +68,8 @@ export async function startCluster(
   await all.whole();
   const place = { lab, group: GROUP, index: 0, address: FLOATING_IP, directory: MOUNT_POINT };
   const recipe = await workload.define(place);
-  await lab.guest(1).ok(formatCommand(0), LONG_COMMAND_MS);
   const resources: readonly Resource[] = [
-    { name: 'lun', type: 'disk', ...(await lab.diskParameters(0)) },
-    { type: 'filesystem', disk: 'lun', directory: MOUNT_POINT, options: recipe.mountOptions ?? [] },
+    ...(isReplicated ? [replicatedIn(MOUNT_POINT)] : await sharedDisk(lab, recipe.mountOptions)),
     ...recipe.resources.map((resource) => withTarget(resource, options)),
   ];
   const printed = await startGroup(
@@ -73,16 +77,41 @@ export async function startCluster(
     { name: GROUP, ...recipe.keys, resources },
     workload,
     place,
+    isReplicated ? `mirror create ${GROUP}` : undefined,
   );
   const login: Login = { address: FLOATING_IP, secret: service.secret ?? printed };
   const target = assertDefined(resources.at(-1), 'the service')['recovery-time'];
   return { all, service, program, login, recoveryTime: target === undefined ? null : `${target}` };
 }
 
+async function sharedDisk(lab: Lab, options: readonly string[] = []): Promise<readonly Resource[]> {
+  await lab.guest(1).ok(formatCommand(0), LONG_COMMAND_MS);
+  return [
+    { name: 'lun', type: 'disk', ...(await lab.diskParameters(0)) },
+    { type: 'filesystem', disk: 'lun', directory: MOUNT_POINT, options },
+  ];
+}
+
+/** A group without a mirror needs no wait. */
+export async function untilMirrorsAre(
+  all: FailoverLab,
+  wanted: MirrorStatus['state'],
+): Promise<void> {
+  const holds = async () =>
+    (await all.status(3))?.groups.every(({ mirrors = [] }) =>
+      mirrors.every(({ state }) => state === wanted),
+    );
+  await until(holds, {
+    what: `each mirror is ${wanted}`,
+    limitMs: LONG_COMMAND_MS,
+    intervalMs: 250,
+  });
+}
+
 /** It names the rate too, so another version of Holdfast gets the same limit on the log. */
 function withTarget(resource: Resource, { setUp, recoveryTime }: ClusterOptions): Resource {
   const { 'recovery-time': printed, ...rest } = resource;
-  if (printed === undefined || setUp === 'untuned') return rest;
+  if (printed === undefined || setUp === 'untuned' || setUp === 'replicated') return rest;
   const rate = MANIFESTS.get(String(resource['type']))?.service?.recoveryRate;
   return { ...rest, 'recovery-time': recoveryTime ?? printed, 'recovery-rate': rate };
 }
@@ -96,6 +125,7 @@ export async function runFault(
   const fault = faultNamed(name);
   await all.whole();
   await all.cluster.settled();
+  await untilMirrorsAre(all, 'redundant');
   const owner = await all.served();
   const inject = () => fault.inject(all, owner);
   const run = await runTrial({ client: all.lab.client, service, program, login, inject, ...how });

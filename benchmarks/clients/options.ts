@@ -7,15 +7,16 @@ import { COMPARED, SCENARIOS } from './scenarios.ts';
 import { postgresql, SERVICES } from './services.ts';
 
 const USAGE = `usage: npm run bench -- clients [--service NAME[,NAME…]] [--scenario NAME[,NAME…]] [--runs N]
-    [--load-seconds 60] [--scale 30] [--recovery-time DURATION] [--against COMMIT] [--json]
+    [--load-seconds 60] [--scale 30] [--recovery-time DURATION] [--against COMMIT | --replicated] [--json]
 
   --service        ${SERVICES.map(({ workload }) => workload.name).join(', ')}
   --scenario       ${SCENARIOS.map(({ name }) => name).join(', ')}
-  --runs           of each scenario; default: 3, or 5 with --against
+  --runs           of each scenario; default: 3, or 5 with --against or --replicated
   --load-seconds   how long the load runs before each fault of a loaded scenario
   --scale          the size of the loaded database, as pgbench counts it
   --recovery-time  replaces the target that the recipe prints, to show its price
-  --against        compares the work tree with this commit, in turns; for one service, by default PostgreSQL`;
+  --against        compares the work tree with this commit, in turns; for one service, by default PostgreSQL
+  --replicated     compares PostgreSQL with a running standby and on a shared disk, in turns`;
 
 /** `bench peers` has them too. */
 export const LOAD_OPTIONS = {
@@ -31,6 +32,8 @@ const DEFAULTS_AGAINST = {
   runs: '5',
 };
 
+const DEFAULTS_REPLICATED = { service: postgresql.workload.name, runs: '5' };
+
 const refusal = (cause: string) => new LabError('USAGE', `${cause}\n${USAGE}`);
 
 /** @throws LabError USAGE */
@@ -40,13 +43,17 @@ export function readOptions(args: readonly string[]) {
   const recoveryTime = values['recovery-time'];
   if (recoveryTime !== undefined && !readDuration(recoveryTime))
     throw refusal(`--recovery-time ${recoveryTime} is no duration with a unit`);
-  const { against: commit } = values;
-  const defaults = commit === undefined ? { runs: '3' } : DEFAULTS_AGAINST;
+  const { against: commit, replicated: isReplicated } = values;
+  const usual = commit === undefined ? { runs: '3' } : DEFAULTS_AGAINST;
+  const defaults = isReplicated ? DEFAULTS_REPLICATED : usual;
   const { service, scenario, runs } = { ...defaults, ...values };
   const services = chosen(SERVICES, ({ workload }) => workload.name, service);
   const [only = postgresql, ...others] = services;
   if (commit !== undefined && others.length > 0) throw refusal('--against takes one service');
+  if (isReplicated && (commit !== undefined || only !== postgresql || others.length > 0))
+    throw refusal('--replicated takes only PostgreSQL, and no other commit');
   return {
+    isReplicated,
     services,
     scenarios: chosen(SCENARIOS, ({ name }) => name, scenario),
     runs: count('runs', runs),
@@ -74,6 +81,7 @@ function valuesOf(args: readonly string[]) {
     ...LOAD_OPTIONS,
     'recovery-time': { type: 'string' },
     against: { type: 'string' },
+    replicated: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
   } as const;

@@ -5,8 +5,9 @@
  * - `recipe`: the file that `holdfast recipe` prints, with the timeouts of a physical machine.
  * - `untuned`: the same without `recovery-time`, so the database keeps its defaults.
  * - `virtual`: the recipe with the timeouts of a virtual machine.
+ * - `replicated`: as `untuned`, with a running standby in place of the shared disk.
  */
-export type SetUp = 'recipe' | 'untuned' | 'virtual';
+export type SetUp = 'recipe' | 'untuned' | 'virtual' | 'replicated';
 
 export type Scenario = {
   readonly name: string;

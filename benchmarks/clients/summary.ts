@@ -38,12 +38,52 @@ export const NO_TOY: ToyRuns = { outagesMs: {}, failed: null };
 
 /** Each key is the work tree's median, divided by that of the other commit. `other` has the runs of that commit. */
 export function compared(own: ServiceRuns, other: ServiceRuns) {
-  const ratios = mapValues(COMPARED, ({ scenario, figure }) => {
-    const medianOf = ({ runs }: ServiceRuns) =>
-      median(runs[scenario]?.flatMap((run) => run[figure] ?? []));
-    return ratio(medianOf(own), medianOf(other));
-  });
+  const ratios = mapValues(COMPARED, ({ scenario, figure }) =>
+    ratio(medianOf(own, scenario, figure), medianOf(other, scenario, figure)),
+  );
   return { ...ratios, other: summaryOf(other, NO_TOY) };
+}
+
+/** Transactions in a second, with a synchronous standby and without one. */
+export type Throughput = { readonly paired: number; readonly alone: number };
+
+/** `released` is the shared disk under the previous release. */
+export function againstSharedDisk({
+  throughputs,
+  ...sides
+}: Readonly<Record<'standby' | 'disk' | 'released', ServiceRuns>> & {
+  readonly throughputs: readonly Throughput[];
+}) {
+  const { standby, disk, released } = sides;
+  const toDisk = (name: ScenarioName) => ratio(medianOf(standby, name), medianOf(disk, name));
+  const warmUpOf = (side: ServiceRuns) => medianOf(side, 'warm-up', 'throughputBackMs');
+  const all = Object.values(standby.runs).flat();
+  return {
+    complete: Object.values(sides).every(({ failed }) => failed === null),
+    hung: total(all, 'hung'),
+    failedConnects: total(all, 'failedConnects'),
+    lost: total(all, 'lost'),
+    replicated: {
+      loadedPowerLoss: toDisk('loaded-power-loss'),
+      loadedToIdle: ratio(
+        medianOf(standby, 'loaded-power-loss'),
+        medianOf(standby, 'idle-power-loss'),
+      ),
+      loadedMove: toDisk('loaded-move'),
+      throughput: median(throughputs.flatMap(({ paired, alone }) => ratio(paired, alone) ?? [])),
+      warmUp: ratio(warmUpOf(standby), warmUpOf(released)),
+    },
+    throughputs,
+    sides: mapValues(sides, (side) => summaryOf(side, NO_TOY)),
+  };
+}
+
+function medianOf(
+  { runs }: ServiceRuns,
+  scenario: ScenarioName,
+  figure: 'outageMs' | 'throughputBackMs' = 'outageMs',
+): number | null {
+  return median(runs[scenario]?.flatMap((run) => run[figure] ?? []));
 }
 
 /** The first service is also at the top, so that the usual reader needs no search. */

@@ -19,6 +19,7 @@ import { guestAddress, until } from '../../test/tools/lab/kernel/index.ts';
 import type { Lab, Machine } from '../../test/tools/lab/lab.ts';
 import { FLOATING_IP } from '../../test/tools/lab/lab-config.ts';
 import { formatCommand, runFault, startCluster } from '../clients/cluster.ts';
+import type { SetUp } from '../clients/scenarios.ts';
 import { type Login, PASSWORD, postgresql, psql } from '../clients/services.ts';
 import type { Run } from '../clients/summary.ts';
 import { buildClients, LONG_COMMAND_MS, type Load, runTrial } from '../clients/trial.ts';
@@ -34,6 +35,11 @@ const IMPATIENT =
   'tcp_user_timeout=1000 keepalives_idle=1 keepalives_interval=1 keepalives_count=1';
 /** Only Holdfast's database offers TLS, which would cost it alone some of the shared CPUs. */
 const WITHOUT_TLS = 'sslmode=disable';
+const SET_UPS: Readonly<Record<Tuning, SetUp>> = {
+  postgresql: 'untuned',
+  'postgresql-tuned': 'recipe',
+  'postgresql-sync': 'replicated',
+};
 const DATA = '/srv/data';
 const FORM_LIMIT_MS = 180_000;
 const CLIENTS_NETWORK = 3;
@@ -47,8 +53,7 @@ const HAS_TWO_REPLICAS = `select count(*) = 2 from pg_stat_replication
   where state = 'streaming' and application_name like 'node%'`;
 
 export async function underHoldfast(lab: Lab, tuning: Tuning, load: Load): Promise<Run> {
-  const setUp = tuning === 'postgresql' ? 'untuned' : 'recipe';
-  const started = await startCluster(lab, postgresql, { setUp });
+  const started = await startCluster(lab, postgresql, { setUp: SET_UPS[tuning] });
   const cluster = { ...started, login: { ...started.login, options: WITHOUT_TLS } };
   await lab.client.run(postgresql.fill(cluster.login, load.scale), LONG_COMMAND_MS);
   return await runFault(cluster, 'power-loss', { clients: 'busy', options: IMPATIENT, load });

@@ -52,6 +52,7 @@ export const ROWS: readonly Row[] = [
   database('holdfast', 'postgresql-tuned', 1, underHoldfast),
   database('pacemaker', 'postgresql-tuned', 1, underPacemaker),
   database('patroni', 'postgresql-tuned', 3, underPatroni),
+  database('holdfast', 'postgresql-sync', 2, underHoldfast),
   database('pacemaker', 'postgresql-sync', 2, underPromotable),
   database('patroni', 'postgresql-sync', 2, underPatroni),
 ];

@@ -35,7 +35,7 @@ export type Site = {
   readonly group: string;
   /** Its data and settings, on the shared disk. */
   readonly directory: string;
-  /** The directory of the `replicated` resource that holds `directory`. Missing: the data are on a mount of the group. */
+  /** The directory of the `replicated` resource around `directory`. Missing: the data are on a mount of the group. */
   readonly copied?: string;
   /** A directory of the owner for sockets and PID files. A reboot empties it. */
   readonly run: string;

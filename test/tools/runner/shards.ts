@@ -12,6 +12,7 @@ const PATTERNS_OF_RELEASE = {
   installation: /\/first-(hour|mirror)\./,
   upkeep: /\/first-hour\/|\/packages\./,
   'hostile-user': /#hostile-user$/,
+  replicated: /#replicated-/,
   'mirror-loop': /\/drawn\./,
   'mirror-upkeep':
     /#mirror-(snapshot|large|firewall|reader|interconnect|before-copy|grow|from-|encryption)/,

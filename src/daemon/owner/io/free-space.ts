@@ -53,9 +53,11 @@ export async function whatIsFull(
   return (await Promise.all(answers)).find((text) => text !== null) ?? null;
 }
 
-/** `full` comes from `whatIsFull`. The application's own messages stay. */
+/** `full` comes from `whatIsFull`. The application's own messages stay. A standby has a disk of its own. */
 export function blamedOn<T extends Failure>(full: string | null, failure: T): T {
-  return full === null ? failure : { ...failure, code: FULL, detail: `${failure.detail}; ${full}` };
+  if (full === null) return failure;
+  const code = failure.code === 'PRIMARY_CRASHED' ? failure.code : FULL;
+  return { ...failure, code, detail: `${failure.detail}; ${full}` };
 }
 
 /** Moves the action's deadline while it waits. Rejects when the context's signal aborts. */

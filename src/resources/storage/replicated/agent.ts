@@ -50,9 +50,10 @@ export function replicatedAgent(
       const outcome = await check(definition, context);
       const isLeg = outcome.status === 0 && legOf(definition, context).loss() === null;
       const disk = isLeg ? await checkDisk(definition, context) : outcome;
-      // The owner has the same data, so its disk is filling up too.
-      return DEGRADED.has(disk.status) ? OK : disk;
+      // Only a warning, because this leg may be the only current one.
+      return DEGRADED.has(disk.status) ? { ...disk, status: 0 } : disk;
     },
+    checkFreeSpace: checkDisk,
     prepare: nothing,
     start: check,
     adopt: async (definition, context) => judge(legOf(definition, context).loss()),

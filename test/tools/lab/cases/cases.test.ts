@@ -23,8 +23,7 @@ it('the gate has no guest, and one negative control', () => {
 });
 
 it.each(CHECKERS)('the checker $name has a negative control', ({ name }) => {
-  // Only a mirror has legs, and a mirror needs guests.
-  const tiers = name === 'equal-legs' ? (['release'] as const) : (['core', 'long'] as const);
+  const tiers = ['core', 'long'] as const;
   const patterns = tiers.flatMap(casesOf).flatMap(({ isControlOf = [] }) => isControlOf);
   expect(patterns.some(({ source }) => source.startsWith(`^${name}: `))).toBe(true);
 });
@@ -32,7 +31,9 @@ it.each(CHECKERS)('the checker $name has a negative control', ({ name }) => {
 it('each service and each set-up has a negative control', () => {
   const wanted = [
     ...SERVICES.map(({ name }) => `control-${name}`),
-    ...SETUPS.map(({ name }) => `control-one-speaker-${name}`),
+    ...SETUPS.filter(({ turns }) => turns === undefined).map(
+      ({ name }) => `control-one-speaker-${name}`,
+    ),
   ];
   expect(names).toEqual(expect.arrayContaining(wanted));
 });

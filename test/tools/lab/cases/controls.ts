@@ -15,7 +15,10 @@ import { labOf, type SiteChoice } from '../loop/site.ts';
 import { NODE_KEY } from '../recording/root-files.ts';
 import { growing } from '../setups/growing.ts';
 import { twoDisks, twoServers } from '../setups/plain.ts';
+import { replicatedOnThree, replicatedOnTwo } from '../setups/replicated.ts';
+import { asynchronous } from '../workloads/archived.ts';
 import { carelessServer } from '../workloads/careless-server.ts';
+import { postgresql } from '../workloads/databases.ts';
 import { container } from '../workloads/file-services.ts';
 import { balanced, ownAddresses } from '../workloads/routed.ts';
 import { type Case, schedule } from './case.ts';
@@ -28,6 +31,7 @@ import {
 } from './mirrors.ts';
 import { killUnsupervisedDaemon, loseMajority } from './owners.ts';
 import { WITH_MULTIPATHD } from './paths.ts';
+import { emptyTableOfStandby, REPLICATED_ON_TWO } from './replicated.ts';
 import { loseOtherNodes, ROUTED } from './routed.ts';
 import { afterWrites, ON_A_STACK, ON_A_VOLUME } from './services.ts';
 import { GUESTS, NATIVE } from './sites.ts';
@@ -222,6 +226,8 @@ const ON_EACH_SETUP = [
   { ...NATIVE, setup: twoServers },
   { ...NATIVE, setup: growing },
   { ...ROUTED, workloads: [balanced] },
+  { ...NATIVE, setup: replicatedOnTwo, workloads: [postgresql] },
+  { ...NATIVE, setup: replicatedOnThree, workloads: [postgresql] },
   withLongLease(WITH_MULTIPATHD),
   withLongLease(ON_A_STACK),
   withLongLease(ON_A_VOLUME),
@@ -343,9 +349,34 @@ const OF_THE_MIRROR = (
   }),
 );
 
+const OF_THE_STANDBY: readonly Case[] = [
+  {
+    ...control(
+      'asynchronous-commits',
+      {
+        about: 'commits do not wait for the standby',
+        site: { ...REPLICATED_ON_TWO, workloads: [asynchronous] },
+        play: schedule('standby-hang standby for 1000; after 500 isolate owner stays'),
+      },
+      LOST_WRITES,
+    ),
+    recoveryLimitMs: RECOVERY_LIMIT_MS.native,
+  },
+  control(
+    'equal-rows',
+    {
+      about: "a table is emptied in the standby's files",
+      site: REPLICATED_ON_TWO,
+      play: emptyTableOfStandby,
+    },
+    /^equal-legs: .* differ in planted/,
+  ),
+];
+
 export const CONTROLS: readonly Case[] = [
   ...OF_THE_CHECKERS,
   ...ON_EACH_SETUP,
   ...OF_THE_MECHANISMS,
   ...OF_THE_MIRROR,
+  ...OF_THE_STANDBY,
 ];

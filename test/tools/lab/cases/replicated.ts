@@ -1,6 +1,8 @@
 /** PostgreSQL with a running standby: each way of losing a node heals by itself. */
 import type { Round } from '../loop/round.ts';
 import type { SiteChoice } from '../loop/site.ts';
+import { localPsql } from '../psql.ts';
+import { isReplayed } from '../recording/log-tail.ts';
 import { replicatedOnThree, replicatedOnTwo } from '../setups/replicated.ts';
 import { pgbenchArchived } from '../workloads/archived.ts';
 import { type Case, schedule } from './case.ts';
@@ -19,13 +21,28 @@ const expecting =
     const before = round.roles().owner.id;
     await schedule(text)(round);
     await round.recover();
-    const hasCopied = site.recorder.log.some(({ event }) => event === 'history: mirror-synced');
+    const hasCopied = site.recorder.log.some(
+      (entry) => entry.event === 'history: mirror-synced' && !isReplayed(entry),
+    );
     round.check('the legs pair again only if the stream was lost', hasCopied === expected.copies);
     round.check(
       'the group moves only if it must',
       (site.ownerOf(group).node !== before) === expected.moves,
     );
   };
+
+/** Empties a table in the standby's files, before any query there has read it. Its server does not notice that. */
+export async function emptyTableOfStandby(round: Round): Promise<void> {
+  const { owner, standby } = round.roles();
+  const { name } = round.group;
+  const psql = `cd /; ${localPsql(name)} -q`;
+  await owner.ok(`${psql} -c 'create table planted as select 1' -c checkpoint`);
+  const file = await owner.ok(`${psql} -c "select pg_relation_filepath('planted')"`);
+  // The standby restarts, so its buffers do not have the table.
+  await schedule('stream-end owner')(round);
+  await round.recover();
+  await standby.ok(`truncate --size=0 /srv/${name}/data/${file.trim()}`);
+}
 
 const FAILS_OVER = { moves: true, copies: true };
 const GOES_ALONE = { moves: false, copies: true };

@@ -39,6 +39,14 @@ export const DRAWN: readonly DrawnRun[] = [
       argv: `${site} --minutes ${minutesOfASite}`,
     }),
   ),
+  { name: 'replicated', tier: 'long', argv: '--setup replicated --rounds 8' },
+  ...[1, 2, 3, 4].map(
+    (part): DrawnRun => ({
+      name: `replicated-${part}`,
+      tier: 'release',
+      argv: '--setup replicated --rounds 25',
+    }),
+  ),
   { name: 'hostile-user', tier: 'release', argv: '--hostile-user --rounds 30' },
   { name: 'routed-1', tier: 'release', argv: '--setup routed --rounds 30' },
   { name: 'routed-2', tier: 'release', argv: '--setup routed --rounds 30' },

@@ -105,7 +105,7 @@ export class Round {
     return assertDefined(this.site.groups[0], 'a group');
   }
 
-  /** The newest owner of a group, and the other nodes, beginning with the one after it, or with that of its other leg. */
+  /** The newest owner of a group, and the other nodes. The standby is the next node, or that of the other leg. */
   roles(group = this.group): { owner: Machine; standby: Machine; other: Machine; epoch: number } {
     const { lab } = this.site;
     const { node, epoch } = this.site.ownerOf(group);

@@ -12,7 +12,8 @@ const TRIES = 3;
 /** Each transaction of the workloads locks one of these first. Readers go on, so the standby does not see the lock. */
 const HOLD_WRITERS = `select format('lock %I in exclusive mode', tablename) from pg_tables
   where tablename in ('pgbench_accounts', 'accounts') \\gexec`;
-const SUMS = `select format('select %L, count(*), sum(hashtext(t::text)) from %I t', :'side' || ' ' || tablename, tablename)
+const SUMS = `select format('select %L, count(*), sum(hashtext(t::text)) from %I t',
+  :'side' || ' ' || tablename, tablename)
   from pg_tables where schemaname = 'public' \\gexec`;
 
 /** The writers wait meanwhile. */

@@ -1,5 +1,5 @@
 /**
- * PostgreSQL with a running standby on node1 and node2. Each of them mounts a LUN of its own, and no other node uses it.
+ * PostgreSQL with a running standby on node1 and node2. Each of them mounts a LUN that no other node uses.
  * So a power loss takes the writes that were not synced, and a fault of the storage hits a leg.
  */
 import { networkWitness } from '../failover-lab.ts';

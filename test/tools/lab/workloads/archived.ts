@@ -73,7 +73,8 @@ export const pgbenchArchived: Workload = withArchive(
   { ...pgbench, name: 'pgbench-archived' },
   () => COMMON,
   (archive) =>
-    `draft=${archive}/draft-\\$(hostname); cmp -s %p ${archive}/%f || { cp --remove-destination %p \\$draft && ln \\$draft ${archive}/%f; }`,
+    `draft=${archive}/draft-\\$(hostname); cmp -s %p ${archive}/%f || ` +
+    `{ cp --remove-destination %p \\$draft && ln \\$draft ${archive}/%f; }`,
 );
 
 /** A negative control: its clients' commits do not wait for the standby. */

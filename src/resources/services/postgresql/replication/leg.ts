@@ -3,6 +3,7 @@
  * `primary.ts` or `standby.ts`.
  */
 import type { Generation } from '../../../../cluster/mirror-generation.ts';
+import { WITHDRAWN } from '../../../../lib/clock.ts';
 import { HoldfastError } from '../../../../lib/error.ts';
 import type { Millis } from '../../../../lib/ids.ts';
 import { pollUntil, withDeadline } from '../../../../linux/deadline.ts';
@@ -18,6 +19,7 @@ import type { Following, Sample, Server, Space } from '../../../../replica/port.
 import { firstBytes, pidIn } from '../../../programs/application/pid-file.ts';
 import type { ApplicationRun } from '../../../programs/application-run.ts';
 import type { Leg, LegPlace, LegTools } from '../../legs.ts';
+import { warmCache } from '../../warm-cache.ts';
 import { localAccess } from '../local-access.ts';
 import { holderOfLock } from '../locks.ts';
 import { settingOf } from '../settings.ts';
@@ -67,6 +69,7 @@ export class PostgresqlLeg implements Leg {
   #role: Role | null | undefined;
   #sample: Sample | null = null;
   #archiving: Archiving | null = null;
+  #warming: AbortController | null = null;
   #duplicates: ArchiveDuplicates | null = null;
 
   constructor(tools: LegTools) {
@@ -182,6 +185,12 @@ export class PostgresqlLeg implements Leg {
       await this.stop();
       throw error;
     }
+    // The replay reads only the pages that are written.
+    this.#warming = new AbortController();
+    void warmCache(place.site.directory, {
+      prefix: place.setup.prefix,
+      signal: this.#warming.signal,
+    });
     await this.refresh();
   }
 
@@ -199,6 +208,7 @@ export class PostgresqlLeg implements Leg {
   async stop(): Promise<void> {
     const { clock, home } = this.#tools;
     const bound = { clock, timeoutMs: STOP_WITHIN_MS };
+    this.#warming?.abort(WITHDRAWN);
     // An update may wait for a server that hangs.
     this.#session.close();
     await this.#turns.run('standby', async () => {
@@ -250,6 +260,8 @@ export class PostgresqlLeg implements Leg {
 
   async promote(place: LegPlace, run: ApplicationRun, signal: AbortSignal): Promise<void> {
     const { mark } = this.#server;
+    // The start warms the cache once more, when clients no longer wait.
+    this.#warming?.abort(WITHDRAWN);
     // From now on, no update of the old owner is accepted.
     this.#role = { kind: 'primary', required: null };
     await this.#tools.home.handOver(mark, run);
