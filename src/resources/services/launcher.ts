@@ -50,6 +50,8 @@ export class Launcher {
     const access = service.localAccess;
     this.#local = null;
     const leg = await this.#findLeg(signal);
+    if (this.#standby !== null && options.expected.kind === 'recorded')
+      return await this.#setUpPromotion(options, signal);
     // A node that is known to sort differently must not use up a `holdfast data accept`.
     if (options.expected.kind !== 'recorded') await service.sortGuard?.checkStart(options);
     this.#origin ??= options.expected.kind;
@@ -110,6 +112,23 @@ export class Launcher {
     const place = await replica.locate(signal);
     this.#standby = (await replica.leg.isPromotable(place)) ? place : null;
     return place;
+  }
+
+  /**
+   * The standby runs on the very data that the old owner has served, and has passed the checks of a launch. Only this
+   * node's collations can still be a reason to refuse it. The first monitor repeats the rest.
+   */
+  async #setUpPromotion(options: DataOptions, signal: AbortSignal): Promise<readonly string[]> {
+    const { service, site, setup } = options;
+    const settleSorting = await service.sortGuard?.checkStart(options);
+    await settleSorting?.([]);
+    await this.#options.replica?.host.take(signal);
+    const access = service.localAccess;
+    if (access === undefined) return [];
+    const owner = { access, site, setup: new Setup(null, signal, setup.prefix) };
+    const linking = access.wanted(site, setup).then((wanted) => linkSockets(owner, wanted));
+    this.#local = { access, site, addresses: [], linked: linking.catch(() => null) };
+    return [];
   }
 
   /** This makes the other leg stale, so it follows all checks that could refuse the start. */

@@ -122,7 +122,9 @@ export class Starter {
       inherit: launcher.inherit,
       isGracefulExit,
     };
-    await this.#outside.takeInBeforeStart(subject);
+    // No other server can run on data whose lock the standby holds.
+    if (this.#legs.of(action)?.leg.look().kind !== 'standby')
+      await this.#outside.takeInBeforeStart(subject);
     let isCrossed = this.#applications.runsForeign(action);
     for (let tries = 1; ; tries += 1) {
       if (isCrossed) {

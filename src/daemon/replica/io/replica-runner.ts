@@ -91,6 +91,10 @@ export class ReplicaRunner implements LocalReplica {
     return this.#state.running.work === null && server.kind !== 'standby' && !isNeeded;
   }
 
+  get hasStandby(): boolean {
+    return this.port.look().kind === 'standby';
+  }
+
   checkLeg(): Promise<Problem | null> {
     return this.#checks.ask('', async () => {
       const standing = this.#standing();

@@ -17,6 +17,7 @@ import { FilesystemSpace } from '../filesystem/free-space.ts';
 
 /** What this node knows of one replicated database. Each null means that nothing is wrong. */
 export type LocalReplica = {
+  readonly hasStandby: boolean;
   /** Why this node could not serve its leg. It reads the disk. */
   checkLeg(): Promise<Problem | null>;
   /** Why the log no longer lets this node serve. */
@@ -55,7 +56,9 @@ export function replicatedAgent(
     },
     checkFreeSpace: checkDisk,
     prepare: nothing,
-    start: check,
+    // The promotion checks the leg anyway. Any other start may create data before it does.
+    start: async (definition, context) =>
+      legOf(definition, context).hasStandby ? OK : await check(definition, context),
     adopt: async (definition, context) => judge(legOf(definition, context).loss()),
     /** The standby learns which segments the server has archived during its shutdown. */
     stop: (definition, context) =>
