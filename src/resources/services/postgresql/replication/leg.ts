@@ -332,9 +332,13 @@ export class PostgresqlLeg implements Leg {
 
   async #takeSample(): Promise<Sample | null> {
     if (this.#found === null || this.#hasStandby) return null;
-    const { place } = this.#found;
+    const { place, mark } = this.#found;
     if (!this.#session.isOpen && (await lockState(place)) !== 'ready') return null;
-    return await this.#primary.sample(place, this.#required);
+    const first = await this.#primary.sample(place, this.#required);
+    // When the main process dies, the stream may end a moment before this session. The standby must stay current then.
+    const hasEnded = first?.stream === null && this.#sample?.stream !== null;
+    const sample = hasEnded ? await this.#primary.sample(place, this.#required) : first;
+    return isRunning(mark) ? sample : null;
   }
 }
 
