@@ -18,6 +18,7 @@ import { replacing } from './replacing.ts';
 import { reportHole } from './replication/archive.ts';
 import { PostgresqlLeg } from './replication/leg.ts';
 import { FIRST_VERSION, ROLE, unsupported } from './replication/names.ts';
+import { dropSlotOfFormerLeg } from './replication/slot.ts';
 import { rememberSettings } from './settings.ts';
 import { endWaits, reportInterrupted } from './shutdown.ts';
 import { noteNewData, sortGuard } from './sort-guard.ts';
@@ -140,6 +141,7 @@ export const service: Service = {
     async audit() {
       await forbidOwnRestart(site, setup);
       await rememberSettings(site, setup);
+      await dropSlotOfFormerLeg(site, setup);
       await checkpointTablespaces(site, setup);
       await reportInterrupted(site, setup);
       await reportHole(site, setup);

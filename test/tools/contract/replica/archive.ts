@@ -107,7 +107,7 @@ export function archiveCases(build: Build): void {
     const { owner, other } = pair;
     // The control: PostgreSQL alone never gets past that segment.
     await owner.until(`last_failed_wal = '${half}' and failed_count >= 3 from pg_stat_archiver`);
-    expect(archived(pair).filter((name) => name > half && !name.endsWith('.history'))).toEqual([]);
+    expect(await owner.sql(WAITING)).toBe('3');
 
     setDown(pair, true);
     await owner.daemon.tend();

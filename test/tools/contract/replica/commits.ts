@@ -138,11 +138,11 @@ export function commitCases(build: Build): void {
     await other.until(
       `exists (select from pg_stat_activity where wait_event ~* 'ReceiverConnect')`,
     );
-    // The control: the request ends the next try, and the sleep follows.
-    await other.sql('select pg_promote(false)');
-    await other.until(`exists (select from pg_stat_activity where wait_event ~ 'RetrieveRetry')`);
     await pair.takeOver();
     expect(await pair.rows()).toEqual([1]);
+    // Whether it would really sleep depends on a race, so there is no control.
+    expect(other.log).toMatch(/interval" changed to "10ms".*received promote request/s);
+    await other.until(`current_setting('wal_retrieve_retry_interval') = '5s'`);
   });
 
   it('serves each commit after a blackout, also if the promotion is interrupted and repeated', async () => {

@@ -72,14 +72,19 @@ export function copyCases(build: Build): void {
 
   it('takes an interrupted rewind for no data, and copies in full', async () => {
     const pair = await diverged(build);
-    const { other } = pair;
+    const { owner, other } = pair;
     const invitation = await pair.invite();
+    // pg_rewind waits for this lock when it lists the files of its source.
+    const lock = owner.sql('begin', 'lock pg_tablespace', 'select pg_sleep(900)').catch(String);
+    await owner.until(`exists (select from pg_stat_activity where wait_event = 'PgSleep')`);
     const following = pair.follow(invitation).catch(String);
-    await expect
-      .poll(async () => (await other.daemon.readLeg()).holds, { timeout: 30_000, interval: 5 })
-      .toBe('half-copy');
+    await owner.until(`exists (select from pg_stat_activity where wait_event_type = 'Lock')`);
     await other.daemon.interrupt();
     expect(await following).toContain('MIRROR_CHANGED');
+    await owner.sql(
+      `select pg_terminate_backend(pid) from pg_stat_activity where wait_event = 'PgSleep'`,
+    );
+    await lock;
     await other.powerOff();
     await other.powerOn();
     expect(await other.daemon.readLeg()).toMatchObject({ holds: 'half-copy', generation: null });

@@ -1,9 +1,11 @@
 /** The settings follow the owner, and none of them keeps the commits waiting or lets them pass. */
 import { expect, it } from 'vitest';
 import type { Build } from './machine.ts';
-import { paired, WELL } from './pair.ts';
+import { alone, paired, WELL } from './pair.ts';
 
 const SETTINGS = `cd $leg; find . -name '*.conf' -o -name 'server.*' | sort | xargs sh -c 'stat -c "%n %a %U" "$@"; cat "$@"' sh`;
+
+const TYPOS = ['wrok_mem = 7MB', `work_mem = '7MB`, `include 'none.conf'`];
 
 export function settingsCases(build: Build): void {
   it('carries each file of settings, its mode and its removal, but no typo and no file of one node', async () => {
@@ -50,30 +52,30 @@ export function settingsCases(build: Build): void {
     expect(values.split('\n')).toEqual(['5MB', '8MB', 'off', 'off', '65MB', '0']);
   });
 
-  it.each([
-    ['an unknown name', 'wrok_mem = 7MB'],
-    ['a wrong syntax', `work_mem = '7MB`],
-    ['a missing include', `include 'none.conf'`],
-  ])(
-    'lets the commits go on without the standby, although the settings have %s',
-    async (_, typo) => {
-      const pair = await paired(build, { settings: `search_path = '"a''b", public'` });
-      const { owner, other } = pair;
-      const before = await owner.sql('show search_path');
+  it('lets the commits go on without the standby, although the settings have a typo', async () => {
+    const pair = await alone(build, { settings: `search_path = '"a''b", public'` });
+    const { owner, other } = pair;
+    const before = await owner.sql('show search_path');
+    for (const [round, typo] of TYPOS.entries()) {
+      await pair.join();
       await owner.shell('echo "$1" >> $data/postgresql.conf', typo);
-      await other.powerOff();
-      const commit = await pair.commit(1);
+      await other.daemon.stopStandby();
+      const commit = await pair.commit(round);
       expect(commit.state).toBe('waits');
       await owner.daemon.release();
       expect(await commit.answer).toBe('');
+      // The control: the server has refused the first reload.
+      expect(owner.log.match(/contains errors; no changes were applied/g)?.length).toBeGreaterThan(
+        round,
+      );
       expect(await owner.sql('show search_path')).toBe(before);
       expect(await owner.daemon.act('checkNextStart')).toMatchObject({ code: 'RESTART_UNSAFE' });
 
-      await owner.shell(`sed -i '$s/.*/work_mem = 7MB/' $data/postgresql.conf`);
+      await owner.shell(`sed -i '$s/.*/work_mem = 1${round}MB/' $data/postgresql.conf`);
       await owner.daemon.tend();
-      await owner.until(`current_setting('work_mem') = '7MB'`);
-    },
-  );
+      await owner.until(`current_setting('work_mem') = '1${round}MB'`);
+    }
+  });
 
   it('notices ALTER SYSTEM SET of synchronous_standby_names, and is not affected by a RESET', async () => {
     const pair = await paired(build);

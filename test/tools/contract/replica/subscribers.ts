@@ -30,7 +30,7 @@ async function subscribe(pair: Pair) {
 }
 
 export function subscriberCases(build: Build): void {
-  it('keeps a subscription through the loss of the standby, a failover and a move back', async () => {
+  it('keeps a subscription through the loss of the standby, a failover, a move back and a blackout', async () => {
     const prepare = 'echo host all reader all scram-sha-256 >> $data/pg_hba.conf';
     const pair = await paired(build, { settings: 'wal_level = logical', prepare });
     const { owner: first, other: second } = pair;
@@ -65,6 +65,15 @@ export function subscriberCases(build: Build): void {
     await pair.move();
     await pair.write(6);
     await subscriber.has([1, 2, 4, 5, 6]);
-    expect(await pair.rows()).toEqual([1, 2, 4, 5, 6]);
+
+    // No standby runs, so the start itself promotes the leg.
+    await pair.join();
+    await second.powerOff();
+    await pair.stop();
+    await second.powerOn();
+    await pair.takeOver();
+    await pair.write(7);
+    await subscriber.has([1, 2, 4, 5, 6, 7]);
+    expect(await pair.rows()).toEqual([1, 2, 4, 5, 6, 7]);
   });
 }

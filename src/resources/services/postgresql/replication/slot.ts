@@ -4,8 +4,10 @@
  */
 import type { Space } from '../../../../replica/port.ts';
 import type { Site } from '../../port.ts';
+import type { Setup } from '../../setup.ts';
+import { psql } from '../psql.ts';
 import { hasFailoverSlots } from './logical-slots.ts';
-import { lsnOf, SLOT } from './names.ts';
+import { GENERATION, lsnOf, SLOT } from './names.ts';
 
 const OURS = `from pg_replication_slots where slot_name = '${SLOT}'`;
 const POSITION =
@@ -36,4 +38,14 @@ export function dropSlotIfLarge({ bsize, blocks, bavail }: Space, site: Site): s
   return `select count(pg_terminate_backend(active_pid, ${END_WITHIN_MS})) ${OURS} and ${isLarge}
       and active_pid in (select pid from pg_stat_replication where sync_state <> 'sync');
     select count(pg_drop_replication_slot(slot_name)) ${OURS} and not active and (${isLarge} or ${holdsRows})`;
+}
+
+/** For data that were a leg, and are now on a shared disk or a mirror. Nothing would advance or drop their slot. */
+export async function dropSlotOfFormerLeg(site: Site, setup: Setup): Promise<void> {
+  if (site.copied !== undefined) return;
+  for (const path of [`pg_replslot/${SLOT}`, GENERATION])
+    if ((await setup.metadata(`${site.directory}/${path}`)) === null) return;
+  await setup.ask(
+    ...psql(site, `select pg_drop_replication_slot(slot_name) ${OURS} and not active`),
+  );
 }
