@@ -6,6 +6,7 @@ import { nodeFile } from '../../src/cli/doctor/doctor.ts';
 import { exitCodeOf } from '../../src/cli/exit-codes.ts';
 import { createProgram } from '../../src/cli/program.ts';
 import { FEATURE_LEVEL } from '../../src/cluster/level.ts';
+import { hasLegs } from '../../src/cluster/mirror.ts';
 import { changesFor, tryChanges } from '../../src/cluster/wanted/wanted.ts';
 import { checkGroupsFile } from '../../src/config/groups-file.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
@@ -135,8 +136,8 @@ describe('defined groups', () => {
       const { stdout } = await ask('show', groups[0]?.group ?? '');
       expect((await ask('show')).stdout).toBe(stdout);
       expect((await ask('apply', '-f', file('g.yaml', stdout))).stdout).toMatch(
-        name === 'mirror.yaml'
-          ? /nothing differs\n.* next: holdfast mirror create mirrored\n$/
+        groups[0]?.resources.some(hasLegs)
+          ? new RegExp(`nothing differs\n.* next: holdfast mirror create ${groups[0].group}\n$`)
           : /nothing differs\n$/,
       );
       expect((await ask('config', 'check', file('g.yaml', stdout))).stdout).toContain(

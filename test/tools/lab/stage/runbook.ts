@@ -1,5 +1,5 @@
 /** Acts on a stage as an operator of the PostgreSQL group `db`, which the manual's examples use. */
-import { commandsUnder } from '../first-hour/manual.ts';
+import { type Command, commandsUnder } from '../first-hour/manual.ts';
 import { LabError } from '../kernel/index.ts';
 import { floatingAddress } from '../lab-config.ts';
 import type { Stage } from './stage.ts';
@@ -7,8 +7,17 @@ import type { Stage } from './stage.ts';
 export const LOGIN = `-h ${floatingAddress(0)} -U postgres`;
 
 /** Types the commands under a heading of the manual. `adapt` puts the test's own values in. */
-export async function follow(stage: Stage, heading: string, adapt = (text: string) => text) {
-  for (const { on, text, shows } of commandsUnder(heading)) {
+export function follow(stage: Stage, heading: string, adapt?: (text: string) => string) {
+  const nodes = stage.lab.nodes.map(({ name }) => name);
+  return typeAll(stage, commandsUnder(heading, nodes), adapt);
+}
+
+export async function typeAll(
+  stage: Stage,
+  commands: readonly Command[],
+  adapt = (text: string) => text,
+) {
+  for (const { on, text, shows } of commands) {
     const id = on === 'owner' ? await ownerOf(stage) : Number(on.replace('node', ''));
     // These nodes have their packages already.
     if (text.startsWith('apt install') || !stage.lab.guest(id).isOn) continue;
