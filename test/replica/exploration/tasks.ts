@@ -6,7 +6,7 @@ import type { ProblemCode } from '../../../src/lib/problems.ts';
 import { faultOfLeg, type Standing } from '../../../src/replica/situation.ts';
 import { LANES, type Lane, type Task, type TaskEnd } from '../../../src/replica/state.ts';
 import { awaitsInvitation } from '../../../src/replica/step.ts';
-import { SHOP } from '../../mirror/mirrored-cluster.ts';
+import { SHOP, shopMirror } from '../../mirror/mirrored-cluster.ts';
 import {
   COMMIT_BYTES,
   endServer,
@@ -187,8 +187,9 @@ function follow(scene: Scene, pairing: number, phase: number): Progress {
     return hasStream(scene) || mayLogIn(scene) ? 'waits' : stop(scene, FAILED);
   }
   if (phase === 0 && !mayLogIn(scene)) return stop(scene, FAILED);
-  const { isCurrent, isStale, lineage } = standing(scene);
-  if (isCurrent || isStale) world.harm = 'overwritten';
+  const { legs } = shopMirror(core.cluster(world.log));
+  if (legs[me.node]?.state !== 'incomplete') world.harm = 'overwritten';
+  const { lineage } = standing(scene);
   const { holds, generation } = me.data;
   const isKept = holds === 'standby' || (holds === 'primary' && core.rules.flaw === 'no-rewind');
   if (phase === 0) {

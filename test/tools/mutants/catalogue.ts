@@ -7,11 +7,17 @@ import { LEADER } from './leader.ts';
 import { type Mutant, mutated } from './mutant.ts';
 import { NEEDLESS_HARM } from './needless-harm.ts';
 import { RAFT } from './raft/index.ts';
+import { REPLICA } from './replica.ts';
 import { SYSTEM } from './system/index.ts';
 import { editsOf } from './system/system-mutant.ts';
 
 /** Each one names the test that catches it. The simulation hunts the mutants of `SYSTEM`. */
-export const HUNTED_BY_TESTS: readonly Mutant[] = [...RAFT, ...NEEDLESS_HARM, ...LEADER];
+export const HUNTED_BY_TESTS: readonly Mutant[] = [
+  ...RAFT,
+  ...NEEDLESS_HARM,
+  ...LEADER,
+  ...REPLICA,
+];
 
 const ALL = [...HUNTED_BY_TESTS, ...CONTROLS, ...LAB_ONLY, ...SYSTEM.flatMap(editsOf)];
 
