@@ -1,6 +1,6 @@
 /**
- * Whether the owner of a replicated database gives the group up when its primary has crashed. A promotion is quicker than
- * a crash recovery, but only if the leader assigns the group at once. In doubt, the owner restarts the server in place.
+ * Whether the owner of a replicated database gives the group up when its primary has crashed. A promotion is quicker
+ * than a crash recovery, but only if the leader assigns the group at once. In doubt, the owner restarts in place.
  */
 import { policyOf } from '../cluster/policy.ts';
 import { inMaintenance } from '../cluster/queries.ts';

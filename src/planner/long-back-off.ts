@@ -24,8 +24,8 @@ import { ageOf, type PlannerInput } from './planner-input.ts';
 const BACKOFF = { shortestMs: 30_000, factor: 3, longestMs: 600_000 } as const;
 
 /**
- * The storage or the network has failed, the next start gets more time (`owner/start-time.ts`), or the node has not tried
- * a restart (`crash.ts`).
+ * The storage or the network has failed, the next start gets more time (`owner/start-time.ts`), or the node has not
+ * tried a restart (`crash.ts`).
  */
 const EXCUSED: ReadonlySet<string> = new Set([
   'DISK_FENCED',

@@ -151,7 +151,7 @@ export type ScriptOptions = {
   readonly powerFence?: boolean;
   /** `mixed` only: each application is a service. */
   readonly services?: true;
-  /** `mirror` and `replicated` only: all faults strike the standby, and must do no harm. Default: in each fifth seed. */
+  /** Only with legs: all faults strike the standby, and must do no harm. Default: in each fifth seed. */
   readonly sickStandby?: boolean;
 };
 

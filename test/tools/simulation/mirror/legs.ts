@@ -1,4 +1,4 @@
-/** What a mirror and a replicated database have in common: two legs, their checker, and the operator who creates them. */
+/** What a mirror and a replicated database share: two legs, their checker, and the operator who creates them. */
 import { type MirrorName, mirrorOf } from '../../../../src/cluster/mirror.ts';
 import type { ClusterState } from '../../../../src/cluster/state.ts';
 import type { Millis } from '../../../../src/lib/ids.ts';

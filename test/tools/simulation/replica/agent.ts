@@ -1,4 +1,4 @@
-/** The simulated `postgresql`. On a `replicated` resource, its start takes the leg over, as `services/launcher.ts` does. */
+/** The simulated `postgresql`. If it is replicated, its start takes the leg over, as `services/launcher.ts` does. */
 import type { ResourceDefinition } from '../../../../src/cluster/definition.ts';
 import { assertDefined } from '../../../../src/lib/assert.ts';
 import type { Millis } from '../../../../src/lib/ids.ts';
