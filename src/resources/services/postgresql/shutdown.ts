@@ -87,7 +87,10 @@ async function runsLastArchiveCommand(server: StoppingServer, setup: Setup): Pro
   return server.others().some((pid) => statusOf(pid, 'PPid') === archiver);
 }
 
-async function withTitle(pattern: RegExp, pids: readonly number[]): Promise<readonly number[]> {
+export async function withTitle(
+  pattern: RegExp,
+  pids: readonly number[],
+): Promise<readonly number[]> {
   const found: number[] = [];
   for (const pid of pids) {
     // A process may end at any moment.

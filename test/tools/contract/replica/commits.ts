@@ -157,7 +157,8 @@ export function commitCases(build: Build): void {
     const control =
       await other.shell(`cp -a $data $shared/copy; rm $shared/copy/postmaster.pid; export PGHOST=$shared
       pg_ctl -s -D $shared/copy -l /dev/null -o "-k $shared -F --recovery-target-action=promote" start
-      until psql -XAtc 'select count(*) from ledger' target_session_attrs=primary; do sleep 0.1; done; pg_ctl -s -D $shared/copy stop`);
+      until psql -XAtc 'select count(*) from ledger' target_session_attrs=primary; do sleep 0.1; done
+      pg_ctl -s -D $shared/copy stop`);
     expect(control).toBe('0');
     await other.powerOn();
     await pair.takeOver();

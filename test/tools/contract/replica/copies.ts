@@ -217,7 +217,7 @@ export function copyCases(build: Build): void {
     const invitation = await pair.invite();
     const logIn = (options: string) =>
       other.shell(
-        `psql -XAtw "host=${HOSTS.node1} user=holdfast_standby password=$1 sslcert=/none $2" -c 'select 1' 2>&1 || true`,
+        `PGPASSWORD=$1 psql -XAtw "host=${HOSTS.node1} user=holdfast_standby $2" -c 'select 1' 2>&1 || true`,
         invitation.password,
         options,
       );

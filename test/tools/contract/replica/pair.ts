@@ -233,8 +233,8 @@ export class Pair {
 
   /** Ends this many segments. */
   async fill(segments: number): Promise<void> {
-    const one = ['insert into ledger values (0)', 'select pg_switch_wal()'];
-    await this.owner.sql(...Array.from({ length: segments }, () => one).flat());
+    const statements = ['insert into ledger values (0)', 'select pg_switch_wal()'];
+    await this.owner.sql(...Array.from({ length: segments }, () => statements).flat());
   }
 
   async #replay(position: number): Promise<void> {

@@ -3,7 +3,8 @@ import { expect, it } from 'vitest';
 import type { Build } from './machine.ts';
 import { alone, paired, WELL } from './pair.ts';
 
-const SETTINGS = `cd $leg; find . -name '*.conf' -o -name 'server.*' | sort | xargs sh -c 'stat -c "%n %a %U" "$@"; cat "$@"' sh`;
+const SETTINGS = `cd $leg; find . -name '*.conf' -o -name 'server.*' | sort |
+  xargs sh -c 'stat -c "%n %a %U" "$@"; cat "$@"' sh`;
 
 const TYPOS = ['wrok_mem = 7MB', `work_mem = '7MB`, `include 'none.conf'`];
 
@@ -75,6 +76,15 @@ export function settingsCases(build: Build): void {
       await owner.daemon.tend();
       await owner.until(`current_setting('work_mem') = '1${round}MB'`);
     }
+
+    await pair.join();
+    await owner.shell('echo standby_mode = on >> $data/postgresql.auto.conf');
+    await other.daemon.stopStandby();
+    await owner.daemon.release();
+    await pair.write(9);
+    expect(await owner.shell('cat $data/postgresql.auto.conf')).toMatch(
+      /^ssl = 'on'\n# standby_mode = on$/m,
+    );
   });
 
   it('notices ALTER SYSTEM SET of synchronous_standby_names, and is not affected by a RESET', async () => {

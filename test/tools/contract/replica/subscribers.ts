@@ -21,10 +21,10 @@ async function subscribe(pair: Pair) {
     psql -Xq -c 'create table ledger (id int)' -c "$1"`,
     `create subscription shop connection '${SOURCE}' publication shop with (failover, copy_data = false)`,
   );
-  const rows = async () =>
-    await host.shell(`${CLIENT}; psql -XAtq -c 'select array_agg(id order by id) from ledger'`);
+  const sql = (statement: string) => host.shell(`${CLIENT}; psql -XAtq -c "$1"`, statement);
+  const rows = () => sql('select array_agg(id order by id) from ledger');
   return {
-    rows,
+    sql,
     has: (ids: readonly number[]) => expect.poll(rows, { timeout: 40_000 }).toBe(`{${ids}}`),
   };
 }
@@ -60,8 +60,16 @@ export function subscriberCases(build: Build): void {
     await pair.write(4);
     await subscriber.has([1, 2, 4]);
 
-    await pair.join();
+    // While the slot stands still, its new copy is temporary. So the leg does not become current at once.
+    await subscriber.sql('alter subscription shop disable');
+    await second.until(`not active from pg_replication_slots where slot_name = 'shop'`);
     await pair.write(5);
+    await pair.follow(await pair.invite());
+    await second.daemon.require(pair.pairing);
+    await first.until(`temporary from pg_replication_slots where slot_name = 'shop'`);
+    await expect(pair.advance()).rejects.toThrow('it copies the slot shop');
+    await subscriber.sql('alter subscription shop enable');
+    await pair.confirm();
     await pair.move();
     await pair.write(6);
     await subscriber.has([1, 2, 4, 5, 6]);

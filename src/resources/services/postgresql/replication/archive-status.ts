@@ -26,7 +26,7 @@ const STATUS = /^([\dA-F]{8}.*)\.(ready|deferred|done)$/;
 const RENAME = `cd "$0" || exit; umask 077; to=$1; shift
 for file; do
   case $file in *.none) : > "$file";; esac; mv -T "$file" "\${file%.*}.$to" || [ ! -e "$file" ] || exit
-done; sync .`;
+done; sync -d .`;
 /** Keeps a command line far below the kernel's limit. */
 const FILES_PER_COMMAND = 1_000;
 

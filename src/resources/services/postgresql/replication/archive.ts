@@ -46,7 +46,7 @@ export async function gatherArchive(
   };
 }
 
-/** On the standby. It gets its own copy of each file that an operator still has to compare, so the warning moves too. */
+/** On the standby. It keeps its own copy of each file that an operator has to compare, so the warning moves too. */
 export async function noteArchive(place: LegPlace, update: ArchiveUpdate): Promise<void> {
   const { unarchivedFrom: from, unarchivedTimeline: timeline, interrupted = [] } = update;
   const own = await keptFiles(place);

@@ -1,7 +1,7 @@
 /**
- * Carries the owner's settings to the standby, because they are not in the WAL. A file counts as a setting if it lies at
- * the top of the data directory, if its name ends in `.conf`, or if a setting names it. It must lie in the directory of
- * the `replicated` resource, so a node's own keys and includes belong outside.
+ * Carries the owner's settings to the standby, because they are not in the WAL. A file counts as a setting if it lies
+ * at the top of the data directory, if its name ends in `.conf`, or if a setting names it. It must lie in the directory
+ * of the `replicated` resource, so a node's own keys and includes belong outside.
  *
  * The server's user reads each file. It also writes it, unless only root controls the file's directory.
  */
@@ -46,7 +46,8 @@ const LARGEST_FILE = '-512k';
 const IS_SETTING = `-xtype f -readable ${OF_ONE_LEG.map((name) => `! -name '${name}'`).join(' ')} -size ${LARGEST_FILE}`;
 /** In the data directory $0. The arguments are the paths that settings name. */
 const LIST = `find "$0/" -mindepth 1 -maxdepth 1 ${IS_SETTING} -print0 &&
-find "$0/" -mindepth 1 -maxdepth 3 -type d '(' -name base -o -name global -o -name 'pg_*' ! -name '*.d' -o ! -readable ')' \\
+find "$0/" -mindepth 1 -maxdepth 3 -type d \\
+  '(' -name base -o -name global -o -name 'pg_*' ! -name '*.d' -o ! -readable ')' \\
   -prune -o -name '*.conf' ${IS_SETTING} -print0 || exit
 for path; do [ ! -f "$path" ] || find "$path" ${IS_SETTING} -print0; done`;
 /** The copy belongs to the server's user, and PostgreSQL refuses a key of its own that others may read. */

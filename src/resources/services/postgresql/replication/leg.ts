@@ -252,7 +252,7 @@ export class PostgresqlLeg implements Leg {
     await this.#tell(place, null);
     if ((await setup.metadata(standby)) !== null) {
       await writeAmongData(place, 'recovery.signal', OWN_SIGNAL);
-      await setup.run('sh', '-c', 'rm "$0" && sync "$1"', standby, site.directory);
+      await setup.run('sh', '-c', 'rm "$0" && sync -d "$1"', standby, site.directory);
     }
     const isPromoted = (await firstBytes(recovery).catch(() => '')).startsWith(OWN_SIGNAL);
     return [...ownOptions(site), ...(isPromoted ? LAST_REPLAY_OPTIONS : [])];

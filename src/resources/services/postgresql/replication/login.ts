@@ -4,8 +4,9 @@
  *
  * Reference: the PostgreSQL manual, "The pg_hba.conf File" and the notes of pg_rewind; RFC 5802, RFC 7677.
  */
-import { createHmac, hash, pbkdf2Sync, randomBytes } from 'node:crypto';
+import { createHmac, hash, pbkdf2, randomBytes } from 'node:crypto';
 import { isIP } from 'node:net';
+import { promisify } from 'node:util';
 import { CERTIFICATE, createCertificate, findKeyFault, KEY } from '../../certificate.ts';
 import type { LegPlace } from '../../legs.ts';
 import { WRITE_WHOLE } from '../../setup.ts';
@@ -48,7 +49,7 @@ export async function openLogin(place: LegPlace, password: string): Promise<void
     grant execute on function ${FILE_FUNCTIONS.join(', ')} to ${READER};
     grant connect on database postgres to ${ROLE};
     alter role ${ROLE} login replication inherit connection limit -1 valid until 'infinity'
-      password '${verifierOf(password)}';
+      password '${await verifierOf(password)}';
     grant ${READER} to ${ROLE}`,
   );
 }
@@ -58,7 +59,7 @@ export async function turnTlsOn(place: LegPlace): Promise<void> {
   const { site, setup } = place;
   if (!(await setup.exists(`${site.directory}/${KEY}`))) {
     await createCertificate(site.directory, site, setup);
-    await setup.run('sync', `${site.directory}/${KEY}`, `${site.directory}/${CERTIFICATE}`);
+    await setup.run('sync', '-d', `${site.directory}/${KEY}`, `${site.directory}/${CERTIFICATE}`);
   }
   const fault = await findKeyFault(site, setup);
   if (fault !== null) throw unsupported(`the standby needs TLS, but ${fault}`);
@@ -84,9 +85,9 @@ function rulesFor(hosts: readonly string[]): readonly string[] {
 }
 
 /** The server stores this, and so never sees the password itself. */
-function verifierOf(password: string): string {
+async function verifierOf(password: string): Promise<string> {
   const salt = randomBytes(16);
-  const salted = pbkdf2Sync(password, salt, ROUNDS, 32, 'sha256');
+  const salted = await promisify(pbkdf2)(password, salt, ROUNDS, 32, 'sha256');
   const keyOf = (name: string) => createHmac('sha256', salted).update(name).digest();
   const stored = hash('sha256', keyOf('Client Key'), 'base64');
   return `SCRAM-SHA-256$${ROUNDS}:${salt.toString('base64')}$${stored}:${keyOf('Server Key').toString('base64')}`;

@@ -1,7 +1,7 @@
 /**
  * Holdfast's own settings of a replicated server. They are in a file in /run that includes the user's
- * `postgresql.conf`, and that the server gets as its `config_file`. So a reload can change them, and no backup has them.
- * The file also tells a new daemon what the server is.
+ * `postgresql.conf`, and that the server gets as its `config_file`. So a reload can change them, and no backup has
+ * them. The file also tells a new daemon what the server is.
  *
  * Reference: the PostgreSQL manual, "Replication" and "File Locations".
  */
@@ -34,6 +34,7 @@ const OWN = [
 const OWN_LINE = `^[[:space:]]*(${OWN.join('|')})\\b`;
 const REMOVE_LINES = `${WRITE_WHOLE}
 if grep -qsiE "$1" "$0"; then grep -aviE "$1" "$0" | write_whole "$0" 600; fi`;
+const EDIT_LINES = `${WRITE_WHOLE}; text=$(sed "$1" "$0") && printf '%s\\n' "$text" | write_whole "$0" 600`;
 
 const fileOf = ({ run }: Site): string => `${run}+conf`;
 
@@ -84,4 +85,14 @@ export function removeOwnSettings({ site, setup }: LegPlace): Promise<void> {
 /** Removes what ALTER SYSTEM, `pg_basebackup -R` or another cluster manager has set. */
 export function removeOverrides({ site, setup }: LegPlace): Promise<void> {
   return setup.run('sh', '-c', REMOVE_LINES, `${site.directory}/postgresql.auto.conf`, OWN_LINE);
+}
+
+/** Turns these lines of `postgresql.auto.conf` into comments. The server reads that file whatever its own file says. */
+export async function commentOut(
+  { site, setup }: LegPlace,
+  lines: readonly string[],
+): Promise<void> {
+  const edit = lines.map((line) => `${line}s/^/# /`).join(';');
+  if (edit !== '')
+    await setup.run('sh', '-c', EDIT_LINES, `${site.directory}/postgresql.auto.conf`, edit);
 }

@@ -15,7 +15,7 @@ import {
 } from './logical-slots.ts';
 import { closeLogin, endSessions, openLogin, turnTlsOn } from './login.ts';
 import { ROLE, standbyName, stepFailure, unsupported } from './names.ts';
-import { removeOverrides, valuesOfPrimary, writeOwnSettings } from './own-settings.ts';
+import { commentOut, removeOverrides, valuesOfPrimary, writeOwnSettings } from './own-settings.ts';
 import { queryApart, type Session } from './session.ts';
 import { CREATE_SLOT } from './slot.ts';
 
@@ -61,13 +61,17 @@ export type Facts = z.infer<typeof factsSchema>;
 /** Until the first checkpoint after a promotion, version 15's pg_rewind takes the old timeline for the present one. */
 const CHECKPOINT_ON_NEW_TIMELINE = `select 'checkpoint' from pg_control_checkpoint()
   where timeline_id <> ${TIMELINE} \\gexec\n`;
+const AUTO_FILE = `current_setting('data_directory') || '/postgresql.auto.conf'`;
 /** The lines of the user's files that the server understands. */
-const SOUND_LINES = `select string_agg(format('%s = ''%s''', name, replace(replace(setting, '\\', '\\\\'), '''', '''''')),
-    E'\\n' order by seqno)
+const SOUND_LINES = `select string_agg(
+    format('%s = ''%s''', name, replace(replace(setting, '\\', '\\\\'), '''', '''''')), E'\\n' order by seqno)
   from pg_file_settings where name is not null and error is distinct from 'unrecognized configuration parameter'
-    and sourcefile not in (current_setting('config_file'), current_setting('data_directory') || '/postgresql.auto.conf')`;
-const HAS_FATAL_LINE = `select exists (select from pg_file_settings
-  where error is not null and (name is null or error = 'unrecognized configuration parameter'))`;
+    and sourcefile not in (current_setting('config_file'), ${AUTO_FILE})`;
+const FATAL_LINES = `from pg_file_settings
+  where error is not null and (name is null or error = 'unrecognized configuration parameter')`;
+const HAS_FATAL_LINE = `select exists (select ${FATAL_LINES})`;
+const FATAL_OF_ALTER_SYSTEM = `select sourceline ${FATAL_LINES}
+  and sourcefile = ${AUTO_FILE}`;
 /** A full copy takes two senders. */
 const LEAST = { max_wal_senders: 2, max_replication_slots: 1 } as const;
 const RELOAD_WITHIN_MS: Millis = 2_000;
@@ -154,6 +158,10 @@ export class Primary {
       (await session.query(place, 'show synchronous_standby_names')) === namesOf(required);
     if (await isInForce()) return;
     await removeOverrides(place);
+    await commentOut(
+      place,
+      (await session.query(place, FATAL_OF_ALTER_SYSTEM)).match(/\d+/g) ?? [],
+    );
     if ((await session.query(place, HAS_FATAL_LINE)) === 't')
       await this.tell(place, required, await session.query(place, SOUND_LINES));
     await session.query(place, 'select pg_reload_conf()');

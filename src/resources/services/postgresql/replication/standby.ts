@@ -17,6 +17,7 @@ import { ApplicationRun } from '../../../programs/application-run.ts';
 import type { LegPlace, LegTools } from '../../legs.ts';
 import { removeStaleLocks } from '../locks.ts';
 import { rememberSettings } from '../settings.ts';
+import { withTitle } from '../shutdown.ts';
 import { type ArchiveUpdate, leaveArchiveToOwner, noteArchive } from './archive.ts';
 import type { CarriedSettings } from './carried-settings.ts';
 import { readControlFields } from './control-file.ts';
@@ -189,7 +190,7 @@ export class Standby {
         if (!this.#isFreshCopy) await setCopying(place, true);
         throw stepFailure(`the standby has ended: ${cause}`);
       }
-      const { readBytes, isBusy } = activityOf(home.processes());
+      const { readBytes, isBusy } = await activityOf(home.processes());
       if (isBusy || readBytes - idle.readBytes > IDLE_READ_BYTES)
         idle = { sinceMs: clock.now(), readBytes };
       if (clock.now() - idle.sinceMs >= STUCK_AFTER_MS) {
@@ -209,10 +210,8 @@ export async function lockState({ site }: LegPlace): Promise<string> {
 }
 
 /** Of the process that replays. It is busy before it exists, and while it waits for the disk. */
-function activityOf(pids: readonly number[]) {
-  const pid = pids.find((each) =>
-    /^postgres: (.*: )?startup/.test(textOf(`/proc/${each}/cmdline`)),
-  );
+async function activityOf(pids: readonly number[]) {
+  const [pid] = await withTitle(/^postgres: (.*: )?startup/, pids);
   if (pid === undefined) return { readBytes: 0, isBusy: true };
   const readBytes = Number(/^rchar: (\d+)/.exec(textOf(`/proc/${pid}/io`))?.[1] ?? 0);
   return { readBytes, isBusy: processStat(pid)?.state === 'D' };
