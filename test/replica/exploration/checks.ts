@@ -12,13 +12,10 @@ export function harmsAt(scene: Scene): readonly Harm[] {
   const known = standing(scene);
   const harms: Harm[] = [];
   // The log cannot know of a restored image. Holdfast must find it out before it uses that leg.
-  if (known.isCurrent && !me.isRestored) {
-    if (world.acknowledged.some((commit) => !wal.includes(commit))) harms.push('lostCommit');
-    if (known.isRolledBack) harms.push('falseRollback');
-    // A primary on an image that has passed writes the next generation itself.
-    const isOfImage = me.image !== null && me.server?.kind === 'primary';
-    if (lacksGeneration(generation, known) && !isOfImage) harms.push('falseRollback');
-  }
+  const lacksCommit = world.acknowledged.some((commit) => !wal.includes(commit));
+  if (known.isCurrent && me.restored !== 'unused' && lacksCommit) harms.push('lostCommit');
+  const countsAsImage = known.isRolledBack || lacksGeneration(generation, known);
+  if (known.isCurrent && me.restored === 'no' && countsAsImage) harms.push('falseRollback');
   if (known.isCurrent && known.isPeerCurrent && me.isLoginOpen) harms.push('openLogin');
   if (known.pairings > TOO_MANY.pairings || (generation?.count ?? 0) > TOO_MANY.generations)
     harms.push('stuck');

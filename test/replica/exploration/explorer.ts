@@ -85,7 +85,7 @@ export class Explorer extends PairSearch<Harm, World, Scene> {
       isOff: false,
       data: { holds, wal: [], generation: null },
       image: null,
-      isRestored: false,
+      restored: 'no',
       isLoginOpen: false,
       server: null,
       group: null,

@@ -214,13 +214,13 @@ const IMAGES: readonly Move[] = [
     when: mayRestore,
     make: (scene) => {
       losePower(scene);
-      Object.assign(scene.me, { data: scene.me.image, isRestored: true });
+      Object.assign(scene.me, { data: scene.me.image, restored: 'unused' });
     },
   },
   {
     name: 'a preflight checks the leg',
     kind: 'free',
-    when: (scene) => scene.me.isRestored && hasDaemon(scene),
+    when: (scene) => scene.me.restored === 'unused' && hasDaemon(scene),
     make: (scene) => tasks.checkLeg(scene, standingSeen(scene)),
   },
 ];

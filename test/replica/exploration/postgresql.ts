@@ -43,7 +43,7 @@ export function becomePrimary(scene: Scene): void {
   if (!isCurrent || isPeerCurrent) world.harm = 'staleServes';
   endServer(scene);
   me.data = { ...me.data, holds: 'primary' };
-  me.isRestored = false;
+  if (me.restored === 'unused') me.restored = 'passed';
   me.server = {
     kind: 'primary',
     phase: 'starting',

@@ -43,7 +43,5 @@ export const SMALL_SCOPES: Readonly<Record<string, Scope>> = {
 
 export const LARGE_SCOPES: Readonly<Record<string, Scope>> = {
   'any fault during the first pairing, with a commit': { ...FIRST_PAIRING, writes: 1, faults: 1 },
-  'any fault and a takeover, with a commit': { ...QUIET, writes: 1, assigns: 1, faults: 1 },
   'any two faults': { ...QUIET, faults: 2 },
-  'an image of any moment of a takeover': { ...OLD_IMAGE, generations: 0, assigns: 1 },
 };

@@ -193,7 +193,7 @@ function follow(scene: Scene, pairing: number, phase: number): Progress {
   const { holds, generation } = me.data;
   const isKept = holds === 'standby' || (holds === 'primary' && core.rules.flaw === 'no-rewind');
   if (phase === 0) {
-    me.isRestored = false;
+    me.restored = 'no';
     if (!isKept || generation?.lineage !== lineage)
       me.data = { holds: 'half-copy', wal: [], generation: null };
     return 'goes-on';

@@ -72,8 +72,8 @@ export type Machine = {
   isOff: boolean;
   data: Data;
   image: Data | null;
-  /** It has got an old image, and has had neither a primary nor a copy since. */
-  isRestored: boolean;
+  /** It has got an old image, and no copy since. `passed`: a primary has been launched on that image. */
+  restored: 'no' | 'unused' | 'passed';
   isLoginOpen: boolean;
   server: Primary | Standby | null;
   group: Group | null;
