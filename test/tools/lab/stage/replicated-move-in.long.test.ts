@@ -63,6 +63,7 @@ it('a database leaves its shared disk and returns, and never serves the copy tha
   const stage = await openStage({ lunSizeMb: 600 });
   const onDisk = {
     ...(await stage.serviceGroup('db', 0, { type: 'postgresql' })),
+    preferred: [],
     only: ['node1'],
   };
   await serveDatabase(stage);
