@@ -106,6 +106,13 @@ export class Launcher {
     return true;
   }
 
+  /** Whether the standby has ended during its promotion. Another try then launches a server on its data. */
+  hasLostStandby({ code }: Outcome): boolean {
+    return (
+      this.#standby !== null && (code === 'APPLICATION_EXITED' || code === 'REPLICA_STEP_FAILED')
+    );
+  }
+
   async #findLeg(signal: AbortSignal): Promise<LegPlace | null> {
     const { replica } = this.#options;
     if (replica === null) return null;

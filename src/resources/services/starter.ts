@@ -108,8 +108,8 @@ export class Starter {
   }
 
   /**
-   * A start says nothing about this node if an operator's tool has crossed it, or if it may have failed only at a local
-   * address. So it is repeated.
+   * A start says nothing about this node if an operator's tool has crossed it, if its standby has just died, or if it
+   * may have failed only at a local address. So it is repeated.
    */
   async #startOwnServer(action: ServiceAction, launcher: Launcher): Promise<Outcome> {
     const subject = this.#sites.subjectOf(action);
@@ -135,7 +135,8 @@ export class Starter {
       if (outcome.status === 0) return await launcher.confirm(outcome);
       if (tries === MOST_TRIES) return outcome;
       isCrossed = (await this.#outside.takeIn(subject)) || outcome.code === 'APPLICATION_STOPPED';
-      if (!isCrossed && !launcher.giveUpAddresses(outcome)) return outcome;
+      const mayHelp = isCrossed || launcher.hasLostStandby(outcome);
+      if (!mayHelp && !launcher.giveUpAddresses(outcome)) return outcome;
     }
   }
 }
