@@ -110,7 +110,9 @@ export function archiveCases(build: Build): void {
     expect(await owner.sql(WAITING)).toBe('3');
 
     setDown(pair, true);
-    await owner.daemon.tend();
+    const statuses = () =>
+      owner.daemon.tend().then(() => owner.shell('ls $data/pg_wal/archive_status'));
+    await expect.poll(statuses, { timeout: 30_000 }).toContain(`${half}.deferred`);
     await owner.until(`last_failed_wal > '${half}' and failed_count >= 6 from pg_stat_archiver`);
     await owner.sql('checkpoint');
     await owner.daemon.tend();

@@ -17,14 +17,18 @@ import type { Session } from './session.ts';
 
 /** After so many tries, the archiver leaves a file until something wakes it. */
 const TRIES = 3;
+/** On a busy server, the archiver never rests. */
+const MOST_TRIES = 30;
 const COUNTS = `select json_build_object('archived', archived_count, 'failed', failed_count,
   'lastArchived', last_archived_wal,
+  'isResting', exists (select from pg_stat_activity where wait_event = 'ArchiverMain'),
   'failing', case when last_failed_time > coalesce(last_archived_time, '-infinity') then last_failed_wal end)
   from pg_stat_archiver`;
 const countsSchema = z.object({
   archived: z.number(),
   failed: z.number(),
   lastArchived: z.string().nullable(),
+  isResting: z.boolean(),
   failing: z.string().nullable(),
 });
 /** It wakes the archiver, and gives it a later file. Only a segment with a record can be ended. */
@@ -59,16 +63,19 @@ export class ArchiveDuplicates {
     const failing = waiting.find(({ name }) => name === counts.failing);
     // An operator may have reset the counts.
     if (counts.failed < this.#before.failed) this.#before = { archived: 0, failed: 0 };
+    // If a try succeeds for a file that was deferred meanwhile, that file is offered twice, and causes a warning.
+    const mayDefer = counts.isResting || counts.failed >= this.#before.failed + MOST_TRIES;
     if (waiting.some(({ state }) => state === 'deferred')) {
       // A checkpoint marks a deferred segment as ready again.
       if (counts.archived === this.#before.archived)
-        return await setState(place, waiting, 'deferred');
+        return await setState(place, mayDefer ? waiting : [], 'deferred');
       // The archiver may have taken a deferred file all the same.
       const done = new Set(statuses.flatMap(({ name, state }) => (state === 'done' ? name : [])));
       const taken = waiting.filter(({ name }) => done.has(name) || name === counts.lastArchived);
       await setState(place, taken, 'done');
       await setState(place, waiting, 'ready');
-    } else if (failing === undefined || counts.failed < this.#before.failed + TRIES) return;
+    } else if (failing === undefined || !mayDefer || counts.failed < this.#before.failed + TRIES)
+      return;
     else if (failing.name === this.#suspect) {
       await keepCopy(place, failing.name);
       await setState(place, [failing], 'done');

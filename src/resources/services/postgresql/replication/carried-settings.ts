@@ -43,7 +43,8 @@ const OF_ONE_LEG = [
 ];
 /** A larger file is a dump or a log. */
 const LARGEST_FILE = '-512k';
-const IS_SETTING = `-xtype f -readable ${OF_ONE_LEG.map((name) => `! -name '${name}'`).join(' ')} -size ${LARGEST_FILE}`;
+const IS_SHARED = OF_ONE_LEG.map((name) => `! -name '${name}'`).join(' ');
+const IS_SETTING = `-xtype f -readable ${IS_SHARED} -size ${LARGEST_FILE}`;
 /** In the data directory $0. The arguments are the paths that settings name. */
 const LIST = `find "$0/" -mindepth 1 -maxdepth 1 ${IS_SETTING} -print0 &&
 find "$0/" -mindepth 1 -maxdepth 3 -type d \\
@@ -51,7 +52,9 @@ find "$0/" -mindepth 1 -maxdepth 3 -type d \\
   -prune -o -name '*.conf' ${IS_SETTING} -print0 || exit
 for path; do [ ! -f "$path" ] || find "$path" ${IS_SETTING} -print0; done`;
 /** The copy belongs to the server's user, and PostgreSQL refuses a key of its own that others may read. */
-const PRINT = `for path; do { [ ! -O "$path" ] && echo 600 || stat -Lc%a "$path"; } && base64 -w0 "$path" && echo . || exit; done`;
+const PRINT = `for path; do
+  { [ ! -O "$path" ] && echo 600 || stat -Lc%a "$path"; } && base64 -w0 "$path" && echo . || exit
+done`;
 /** Writes the file $0 with the mode $1 and the owner $2. */
 const WRITE = `${WRITE_WHOLE}; umask 022; mkdir -p "$(dirname "$0")" && umask 077 && base64 -d > "$0.tmp" &&
 write_whole "$0" "$1" < "$0.tmp" && chown -h "$2" "$0"
