@@ -25,7 +25,8 @@ export async function compareDatabases(
     address: `10.99.1.${10 + (LEG_NODES.find((id) => id !== owner.id) ?? 0)}`,
   });
   const script = `cd /; cat > /tmp/standby.sql <<'END'
-    select format($q$do $$ begin while pg_last_wal_replay_lsn() < %L loop perform pg_sleep(0.01); end loop; end $$$q$, :'end') \\gexec
+    select format($q$do $$ begin while pg_last_wal_replay_lsn() < %L
+      loop perform pg_sleep(0.01); end loop; end $$$q$, :'end') \\gexec
     select 'recovers', pg_is_in_recovery();
     ${SUMS}
 END
