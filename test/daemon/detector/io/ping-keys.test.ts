@@ -40,6 +40,12 @@ it.each([
   expect(first.isAuthentic({ ...ping, ...change, isEcho: true })).toBe(false);
 });
 
+it('an echo counts after a later ping has left', () => {
+  const { first, ping } = acquainted();
+  first.tagged({ ...PING, tick: 34 });
+  expect(first.isAuthentic({ ...ping, isEcho: true })).toBe(true);
+});
+
 it('a ping counts neither back at its sender nor at a third node', () => {
   const { first, third, ping } = acquainted();
   expect(first.isAuthentic({ ...ping, isEcho: false })).toBe(false);
