@@ -141,7 +141,10 @@ function whyNoProgram(path: string, byAnother: boolean): Promise<string | null> 
 
 async function lookAt(path: string, byAnother: boolean): Promise<string | null> {
   try {
-    const [facts] = await Promise.all([stat(path), byAnother || access(path, constants.X_OK)]);
+    // Most places in PATH lack the program. Each of those costs one call, and no exception.
+    const facts = await stat(path, { throwIfNoEntry: false });
+    if (facts === undefined) return 'ENOENT';
+    if (!byAnother) await access(path, constants.X_OK);
     if (!facts.isFile()) return 'EISDIR';
     return (facts.mode & 0o111) === 0 ? 'EACCES' : null;
   } catch (error) {
