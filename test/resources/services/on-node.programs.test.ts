@@ -169,6 +169,22 @@ it('a locked database keeps its needs, and hides none of another', LIMIT, async 
   expect(needsOf(service)).toContain('citext.so');
 });
 
+it('a locked catalog of the database postgres hides no need of another', LIMIT, async () => {
+  const service = await serving('postgresql');
+  await service.shell(`${SQL} -c 'create database mine' -c 'create extension citext'`);
+  await monitorUntil(service, 'it is recorded', () => needsOf(service).includes('citext.so'));
+  const client = SQL.replaceAll('$run', service.run).replace('$ip', service.ip);
+  service.client(`${client} -c 'begin; lock pg_depend; select pg_sleep(900)'`);
+  await until(async () =>
+    (await service.shell(`${SQL} -c 'table pg_stat_activity'`)).includes('PgSleep'),
+  );
+  await service.shell(`${SQL} -d mine -c 'create extension pgcrypto'`);
+  await monitorUntil(service, 'the other is recorded', () =>
+    needsOf(service).includes('pgcrypto.so'),
+  );
+  expect(needsOf(service)).toContain('citext.so');
+});
+
 it('a standby may lack what the owner lacks too, unless a start needs it', () => {
   const need = { kind: 'library', name: 'old.so', of: 'shop' } as const;
   const ofBoth = { ...need, isMissing: true } as const;

@@ -12,13 +12,16 @@ const SETTINGS = [
 ];
 const OPTIONS = `options='${SETTINGS.map((setting) => `-c ${setting}`).join(' ')}'`;
 
-export function psql(site: Site, sql: string, database = 'postgres'): readonly string[] {
+/** Holdfast logs in to this database, unless it asks about another one. */
+export const OWN_DATABASE = 'postgres';
+
+export function psql(site: Site, sql: string, database = OWN_DATABASE): readonly string[] {
   return [...connectTo(site, database), '-c', sql];
 }
 
 /** It reads the statements from its input, prints only their rows, and ends at the first error. */
 export function psqlOnInput(site: Site): readonly string[] {
-  return [...connectTo(site, 'postgres'), '-q', '--set=ON_ERROR_STOP=1'];
+  return [...connectTo(site, OWN_DATABASE), '-q', '--set=ON_ERROR_STOP=1'];
 }
 
 function connectTo({ run, port }: Site, database: string): readonly string[] {

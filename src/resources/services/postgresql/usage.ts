@@ -9,7 +9,7 @@ import type { Site, Usage } from '../port.ts';
 import { overridden } from '../remarks.ts';
 import type { Setup } from '../setup.ts';
 import { collationOf, defaultCollations, OTHER_COLLATIONS } from './collations.ts';
-import { itemsOf, psql, type Row, rowsIn, selectJson } from './psql.ts';
+import { itemsOf, OWN_DATABASE, psql, type Row, rowsIn, selectJson } from './psql.ts';
 import { remarkOn, risksOf } from './replication/remarks.ts';
 import { ONLY_IN_RECOVERY } from './replication/standby-options.ts';
 
@@ -48,31 +48,41 @@ const BUILT_IN_LOCALES = ['', 'C', 'POSIX'];
 /** A client can lock a catalog, and a database's owner can choose the encoding and the role of a session. */
 const BOUNDED = `set statement_timeout = '2s'; set client_encoding = 'UTF8'; set role none`;
 
+const bounded = (query: string) => `${BOUNDED}; ${selectJson(query)}`;
+const ask = (setup: Setup, argv: readonly string[]) =>
+  setup.ask('env', 'PGCONNECT_TIMEOUT=3', ...argv, '-q');
+
 /** Null if the server turns the question away. */
 async function rowsOf(query: string, site: Site, setup: Setup, database?: string) {
-  const { status, stdout } = await setup.ask(
-    'env',
-    'PGCONNECT_TIMEOUT=3',
-    ...psql(site, `${BOUNDED}; ${selectJson(query)}`, database),
-    '-q',
-  );
+  const { status, stdout } = await ask(setup, psql(site, bounded(query), database));
   return status === 0 ? rowsIn(stdout) : null;
 }
 
+/**
+ * A login costs more than a query, so one session asks about the server and about its own database. psql goes on after
+ * a failed command, ends each answer with a zero byte, and exits with the status of the last command.
+ */
+async function askServer(site: Site, setup: Setup) {
+  const query = `${OF_SERVER} union ${defaultCollations(site.server.version)}`;
+  const argv = [...psql(site, bounded(OF_DATABASE)), '-c', bounded(query), '-0'];
+  const { status, stdout } = await ask(setup, argv);
+  const answers = status === 0 ? stdout.split('\0').slice(0, -1) : [];
+  const [ofServer = null, ofOwnDatabase = null] = answers.map(rowsIn).reverse();
+  return { ofServer, ofOwnDatabase };
+}
+
 export async function usage(site: Site, setup: Setup): Promise<Usage | null> {
-  const ofServer = await rowsOf(
-    `${OF_SERVER} union ${defaultCollations(site.server.version)}`,
-    site,
-    setup,
-  );
+  const { ofServer, ofOwnDatabase } = await askServer(site, setup);
   if (ofServer === null) return null;
   const all = [...ofServer];
   const unread: string[] = [];
+  const rowsOfDatabase = async (name: string) =>
+    name === OWN_DATABASE ? ofOwnDatabase : await rowsOf(OF_DATABASE, site, setup, name);
   for (const [kind, database] of ofServer) {
     // CREATE DATABASE would have to wait for a session in its template.
     if ((kind !== 'database' && kind !== 'locked') || database === 'template1') continue;
     const of = `the database ${database}`;
-    const rows = kind === 'locked' ? null : await rowsOf(OF_DATABASE, site, setup, database);
+    const rows = kind === 'locked' ? null : await rowsOfDatabase(database);
     if (rows === null) unread.push(of);
     else all.push(...rows.map(([found, name]): Row => [found, name, of]));
   }
