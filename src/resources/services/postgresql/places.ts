@@ -69,11 +69,12 @@ export function loginFiles(site: Site, setup: Setup): Promise<readonly Place[]> 
 }
 
 /** A change of these can spoil the next start: the tablespaces, the files for logins, and each include. */
-export async function watchedPaths(site: Site, setup: Setup): Promise<readonly string[]> {
-  const [logins, files] = await Promise.all([
-    loginFiles(site, setup),
-    settingsFilesOf(site, setup),
-  ]);
+export async function watchedPaths(
+  site: Site,
+  setup: Setup,
+  logins: readonly Place[],
+): Promise<readonly string[]> {
+  const files = await settingsFilesOf(site, setup);
   const paths = [...logins, ...allIncludes(files)].map(({ path }) => path);
   return [`${site.directory}/pg_tblspc`, ...paths];
 }

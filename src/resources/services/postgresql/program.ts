@@ -130,25 +130,33 @@ export const service: Service = {
     await setup.asRoot.output('ln', '-sfT', programsOf(site, version), `${site.run}+bin`);
   },
 
-  inspect: async (site, setup) => ({
-    places: await places(site, setup),
-    readPlaces: () => loginFiles(site, setup),
-    watched: () => watchedPaths(site, setup),
-    replacing: () => replacing(site, setup),
-    openByAccounts: () => opening(site, setup),
-    prepareLaunch: () => removeStaleLocks(site, setup),
-    checkRestart: () => checkSettings(site, setup),
-    async audit() {
-      await forbidOwnRestart(site, setup);
-      await rememberSettings(site, setup);
-      await dropSlotOfFormerLeg(site, setup);
-      await checkpointTablespaces(site, setup);
-      await reportInterrupted(site, setup);
-      await reportHole(site, setup);
-    },
-    usage: (current) => usage(site, current),
-    overrides: () => overrides(site, setup),
-  }),
+  async inspect(site, setup) {
+    // Each reading starts the server's program twice.
+    let reading: ReturnType<typeof loginFiles> | undefined;
+    const logins = () => {
+      reading ??= loginFiles(site, setup);
+      return reading;
+    };
+    return {
+      places: await places(site, setup),
+      readPlaces: logins,
+      watched: async () => await watchedPaths(site, setup, await logins()),
+      replacing: () => replacing(site, setup),
+      openByAccounts: () => opening(site, setup),
+      prepareLaunch: () => removeStaleLocks(site, setup),
+      checkRestart: () => checkSettings(site, setup),
+      async audit() {
+        await forbidOwnRestart(site, setup);
+        await rememberSettings(site, setup);
+        await dropSlotOfFormerLeg(site, setup);
+        await checkpointTablespaces(site, setup);
+        await reportInterrupted(site, setup);
+        await reportHole(site, setup);
+      },
+      usage: (current) => usage(site, current),
+      overrides: () => overrides(site, setup),
+    };
+  },
 
   launchOptions,
   localAccess,
