@@ -25,14 +25,9 @@ export type Mount = {
   readonly superOptions: readonly string[];
 };
 
-/** The monitors ask several times a second, and the table seldom changes. */
-let last: { readonly text: string; readonly table: readonly Mount[] } | null = null;
-
 /** All mounts, oldest first: of several on one directory the last one is on top. */
 export function mounts(): readonly Mount[] {
-  const text = readFileSync('/proc/self/mountinfo', 'utf8');
-  if (last?.text !== text) last = { text, table: parseMountInfo(text) };
-  return last.table;
+  return parseMountInfo(readFileSync('/proc/self/mountinfo', 'utf8'));
 }
 
 /** The mount on top of this directory (an absolute path without links), or null. */

@@ -28,8 +28,6 @@ export class PingKeys {
   readonly #ownKeys = new Map<NodeId, string>();
   /** By node and incarnation. */
   readonly #pairs = new Map<NodeId, Map<number, KeyPair>>();
-  /** By key: the last ping that this daemon has tagged. Its echo needs no second HMAC. */
-  readonly #lastPings = new Map<string, { readonly fields: string; readonly tag: Uint8Array }>();
 
   constructor(newSecret: () => string) {
     this.#newSecret = newSecret;
@@ -53,21 +51,14 @@ export class PingKeys {
   /** The ping as it goes on the wire. Null: its receiver has sent no key. */
   tagged(ping: Ping): Tagged<Ping> | null {
     const pair = this.#pairWith(ping.to);
-    if (pair === undefined) return null;
-    const fields = fieldsOf(ping);
-    const tag = hmac(fields, pair.ownKey);
-    this.#lastPings.set(pair.ownKey, { fields, tag });
-    return { ...ping, tag };
+    return pair === undefined ? null : { ...ping, tag: tagOf(ping, pair.ownKey) };
   }
 
   /** Whether a peer has made this ping, or this daemon the ping of this echo. The packet may still be a replay. */
   isAuthentic(packet: Tagged<PulsePacket>): boolean {
     const pair = this.#pairWith(packet.isEcho ? packet.to : packet.from);
     if (pair === undefined || packet.tag.length !== TAG_BYTES) return false;
-    const key = packet.isEcho ? pair.ownKey : pair.peersKey;
-    const fields = fieldsOf(packet);
-    const last = this.#lastPings.get(key);
-    return timingSafeEqual(packet.tag, last?.fields === fields ? last.tag : hmac(fields, key));
+    return timingSafeEqual(packet.tag, tagOf(packet, packet.isEcho ? pair.ownKey : pair.peersKey));
   }
 
   /** The tag of a hello to this daemon (`hello-format.ts`). Null: it has sent no key. */
@@ -94,8 +85,8 @@ export class PingKeys {
   }
 }
 
-function fieldsOf({ from, to, tick, link, mark }: Ping): string {
-  return `${from} ${to} ${tick} ${link} ${mark}`;
+function tagOf({ from, to, tick, link, mark }: Ping, key: string): Uint8Array {
+  return hmac(`${from} ${to} ${tick} ${link} ${mark}`, key);
 }
 
 function hmac(fields: string, key: string): Uint8Array {
