@@ -17,7 +17,7 @@ export type Stream = {
   readonly replayed: number;
 };
 
-/** One answer of a primary that accepts writes. */
+/** One answer of a primary that accepts writes. If it refuses to answer, a sample still tells the end of its stream. */
 export type Sample = {
   readonly atMs: Millis;
   /** What it has flushed. */

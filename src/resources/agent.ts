@@ -131,9 +131,11 @@ export type ReplicaHost = {
   subject(): ReplicaSubject | null;
   /**
    * Checks the leg, and resolves when the log says that it serves alone. Each launch or promotion of the primary
-   * follows a call. @throws HoldfastError; the signal's reason
+   * follows a call, unless its commits wait for a standby. @throws HoldfastError; the signal's reason
    */
   take(signal: AbortSignal): Promise<void>;
+  /** Checks the leg, and tells whether both legs are still current through this pairing. */
+  isPaired(pairing: number): Promise<boolean>;
   /** Resolves when the standby has the present settings, or with the reason why it has not. */
   updateStandby(): Promise<Problem | null>;
   /** Whether the other leg would take the group at once. */

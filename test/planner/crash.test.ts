@@ -49,6 +49,11 @@ describe('an owner whose primary has crashed', () => {
     expect(failsOver(withPolicies({}, { after: ['web'] }))).toBe(true);
   });
 
+  it('also gives it up if an operator has moved it here', () => {
+    const locationPreference = { node: 'n1' } as GroupState['locationPreference'];
+    expect(failsOver(changed({ locationPreference }))).toBe(true);
+  });
+
   it.each<[string, ClusterState, Seen?]>([
     ['the other leg is stale', n2Stale],
     ['the other node is dead', redundant, dead()],

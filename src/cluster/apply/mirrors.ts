@@ -14,6 +14,7 @@ import type { CommandOf } from '../command.ts';
 import {
   currentLegs,
   hasLegs,
+  isReplicated,
   type Leg,
   leastAgeOf,
   legDevices,
@@ -81,6 +82,26 @@ export const goAlone: GroupRule<'mirror-alone'> = (state, group, command) => {
   const line = { event: 'mirror-alone', detail: `without ${peer}: ${command.detail}` } as const;
   return change(state, group, command, alone, wasRedundant ? line : null);
 };
+
+/**
+ * An operator has stopped the group that `node` has served, and may now change a database's files there. A standby would
+ * not get such a change, so it must not take over.
+ */
+export function withoutStandbys(
+  state: ClusterState,
+  { definition: { group, resources } }: GroupState,
+  node: NodeId,
+): ClusterState {
+  const changed = resources.filter(isReplicated).flatMap(({ name: resource }) => {
+    const mirror = mirrorOf(state, { group, resource });
+    const leg = mirror && legOf(mirror, node);
+    if (mirror === null || leg?.state !== 'current' || leg.isRolledBack) return [];
+    const alone = { ...outdated(mirror, peerOf(mirror, node)), pairing: null };
+    return [[mirrorKey({ group, resource }), alone] as const];
+  });
+  if (changed.length === 0) return state;
+  return { ...state, mirrors: { ...state.mirrors, ...Object.fromEntries(changed) } };
+}
 
 /** A late mark has been committed since the node has checked its leg, and the leg lacks the mark's generation. */
 function hasOutdatedCheck(mirror: MirrorState, { generation }: CommandOf<'mirror-alone'>): boolean {

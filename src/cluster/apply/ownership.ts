@@ -18,12 +18,21 @@ import { isReplicated, mirrorObjection } from '../mirror.ts';
 import { withServedAddresses } from '../new-addresses.ts';
 import { hasPowerFence, powerDutyOf, powerTargets } from '../power-duty.ts';
 import { afterCleanStop, inNextEpoch } from '../predecessor.ts';
-import { homeOf, inMaintenance, isInUse, lookup, memberOf, unfinishedEpoch } from '../queries.ts';
+import {
+  homeOf,
+  inMaintenance,
+  isInUse,
+  lookup,
+  memberOf,
+  modeOf,
+  unfinishedEpoch,
+} from '../queries.ts';
 import { rolledBack } from '../rollback.ts';
 import { type ClusterState, FAILURE_LIMIT, type GroupState, LOSS_LIMIT } from '../state.ts';
 import { hashOfSecret } from '../teardown-hash.ts';
 import { missingVolume } from '../volume-queries.ts';
 import { withRenewedImages } from './images.ts';
+import { withoutStandbys } from './mirrors.ts';
 import {
   acceptGroup,
   clipped,
@@ -211,7 +220,10 @@ export const stopped: GroupRule<'stopped'> = (state, group, command) => {
   const left = clean ? afterCleanStop(group, epoch) : group;
   const ended = { ...(epoch === group.epoch ? disowned(left) : left), unfinished, powerDuties };
   const detail = `${clean ? 'in order' : 'by force'}, says the ${proof}`;
-  return acceptGroup(state, ended, { event: 'stopped', epoch, node, clean, detail });
+  const hasServed = epoch === group.epoch && epoch === group.servedEpoch;
+  const isStopped = hasServed && modeOf(state, group) === 'standby';
+  const after = isStopped ? withoutStandbys(state, group, node) : state;
+  return acceptGroup(after, ended, { event: 'stopped', epoch, node, clean, detail });
 };
 
 /** `any phase -> unowned`, and no epoch is unfinished. */

@@ -141,7 +141,8 @@ export class Launcher {
   /** This makes the other leg stale, so it follows all checks that could refuse the start. */
   async #takeLeg(place: LegPlace, signal: AbortSignal): Promise<readonly string[]> {
     const { replica } = this.#options;
+    if (this.#standby === null) return (await replica?.leg.prepareLaunch(place, signal)) ?? [];
     await replica?.host.take(signal);
-    return replica === null || this.#standby !== null ? [] : await replica.leg.prepareLaunch(place);
+    return [];
   }
 }

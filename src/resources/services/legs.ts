@@ -45,8 +45,8 @@ export type LegTools = {
 export type Leg = ReplicaPort & {
   /** Whether a standby runs that a start can promote as it is. */
   isPromotable(place: LegPlace): Promise<boolean>;
-  /** Follows `ReplicaHost.take`, unless the standby is promoted. Resolves with more arguments of the server. */
-  prepareLaunch(place: LegPlace): Promise<readonly string[]>;
+  /** Takes the leg for a server that is not promoted, and resolves with more arguments of that server. */
+  prepareLaunch(place: LegPlace, signal: AbortSignal): Promise<readonly string[]>;
   /** Follows `ReplicaHost.take`. It gives the standby's processes to `run`, and resolves when they accept writes. */
   promote(place: LegPlace, run: ApplicationRun, signal: AbortSignal): Promise<void>;
 };

@@ -299,6 +299,8 @@ export type Service = {
   reload?(site: Site, setup: Setup): Promise<string | readonly string[]>;
   /** After each start: reads the data in `Site.directory` into the page cache, while the server already serves. */
   warmCache?(directory: string, options: WarmCacheOptions): Promise<Warming>;
+  /** Of a server that has removed its PID file, and whose exit status is not known. Missing: that proves it. */
+  wasShutDown?(site: Site): Promise<boolean>;
   /** Before a planned stop: makes the running server write what its shutdown would have to write. */
   flush?(site: Site, setup: Setup): Promise<void>;
   /** As `EndWaits` of `programs/outside-waits.ts`. Missing: the server's stop waits for nobody outside. */

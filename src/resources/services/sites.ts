@@ -2,6 +2,7 @@
  * Joins a service's definition with the program and the account that this node has for it. The result is the `Site`,
  * and from it the application that runs the server, and the options of the checks of its data.
  */
+import { markOf } from '../../linux/process/process.ts';
 import { loginVariables } from '../../linux/process/program-environment.ts';
 import { asServiceUser } from '../../linux/process/user.ts';
 import { assignments } from '../../linux/process/variables.ts';
@@ -51,7 +52,8 @@ export class Sites {
 
   asApplication<Context extends Resource>(action: Context) {
     const site = this.of(action);
-    const { application, probe, readiness, pidFile, endWaits, needsRoot } = this.#service;
+    const { application, probe, readiness, pidFile, wasShutDown, endWaits, needsRoot } =
+      this.#service;
     const logic: OwnLogic = {
       probe: (bound) => probe(site, bound),
       quickProbe: readiness && ((pid) => readiness(site, pid)),
@@ -63,10 +65,13 @@ export class Sites {
             site,
             await this.setupOutsideStart({ ...action, signal: server.signal }),
           )),
-      async isGracefulExit({ status, signal }, pid) {
+      isGracefulExit: async ({ status, signal }, pid) => {
         const isStatusKnown = status !== null || signal !== null;
         if (isStatusKnown || pidFile === undefined) return status === 0;
-        return (await pidIn(pidFile(site))) !== pid;
+        const holder = await pidIn(pidFile(site));
+        if (holder === pid) return false;
+        // An operator's tool may have started the next server already.
+        return markOf(holder) !== null || ((await wasShutDown?.(site)) ?? true);
       },
     };
     const probes = givenProbes(action.parameters, needsRoot ? UNPRIVILEGED : site.account);

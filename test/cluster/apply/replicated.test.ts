@@ -2,10 +2,16 @@
 import { expect, it } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';
 import { levelNeeded, REPLICATED_LEVEL } from '../../../src/cluster/level.ts';
-import { currentLegs, mirrorObjection, whyLegIsNeeded } from '../../../src/cluster/mirror.ts';
+import {
+  currentLegs,
+  mirrorObjection,
+  mirrorOf,
+  whyLegIsNeeded,
+} from '../../../src/cluster/mirror.ts';
+import { assertDefined } from '../../../src/lib/assert.ts';
 import { ReplicaStage, replicatedGroup } from '../../operator/orders/a-replicated-database.ts';
 import { mirrorResource, SHOP } from '../../operator/status/a-mirror.ts';
-import { applyAll, founded, group, refusal } from '../a-cluster.ts';
+import { applyAll, founded, group, mode, refusal, stoppedN1 } from '../a-cluster.ts';
 
 const FORMAT = {
   ...SHOP,
@@ -48,6 +54,22 @@ it('only a node with a current leg is eligible, and the last one is needed', asy
   expect(stage.mirror.isReplicated).toBe(true);
   expect(objections(stage)).toEqual([null, 'MIRROR_LEG_STALE', 'MIRROR_NO_LEG']);
   expect(whyLegIsNeeded(stage.state, 'n1')).toContain('only current leg');
+});
+
+it("an operator's stop leaves only the leg current whose files the operator may change", async () => {
+  const stage = await new ReplicaStage().pair();
+  const { epoch } = group(stage.state, 'shop');
+  const stopped = { ...stoppedN1, group: 'shop', expectedEpoch: epoch };
+  const stop = mode({ kind: 'group', group: 'shop' }, 'standby');
+  const legsAfter = (servedEpoch: number, ...commands: readonly Command[]) => {
+    const shop = { ...group(stage.state, 'shop'), servedEpoch };
+    const state = applyAll({ ...stage.state, groups: { shop } }, ...commands);
+    return currentLegs(assertDefined(mirrorOf(state, SHOP), 'the record'));
+  };
+  expect(legsAfter(epoch, stop, stopped)).toEqual(['n1']);
+  expect(legsAfter(epoch, stopped)).toEqual(['n1', 'n2']);
+  // The start on this node may have been refused for its data.
+  expect(legsAfter(epoch - 1, stop, stopped)).toEqual(['n1', 'n2']);
 });
 
 it('its record makes no mirror of the same name eligible', async () => {

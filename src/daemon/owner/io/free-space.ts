@@ -2,7 +2,8 @@
  * A full file system is trouble of all nodes, so an application that fails on one causes no move.
  *
  * The watcher and the executor give such a failure the code FILESYSTEM_FULL. The run then stops the application, and
- * counts no restart. The application's next `prepare` waits for free space.
+ * counts no restart. The application's next `prepare` waits for free space. A replicated database whose standby can
+ * take over gets the code PRIMARY_CRASHED instead, and fails over.
  *
  * Each failure brings a new question, because the mount's monitor may not have seen the last writes yet.
  */
@@ -15,9 +16,10 @@ import type { Ports } from '../../world.ts';
 import { callAgent } from './call-agent.ts';
 
 type FreeSpacePorts = Pick<Ports, 'clock' | 'agents'>;
-type Failure = Pick<Outcome, 'code' | 'detail'>;
+export type Failure = Pick<Outcome, 'code' | 'detail'>;
 
 const FULL = 'FILESYSTEM_FULL';
+const FAILS_OVER = 'PRIMARY_CRASHED';
 const ASK_EVERY_MS: Millis = 1_000;
 /** A file system that answers later does not count as full. */
 const ANSWER_MS: Millis = 5_000;
@@ -39,7 +41,7 @@ export async function whatIsFull(
   ports: FreeSpacePorts,
   definition: ResourceDefinition,
   context: ActionContext,
-): Promise<string | null> {
+): Promise<Failure | null> {
   const answers = filesystemsBelow(ports, definition, context.resources).map(async (mount) => {
     const { code, detail } = await callAgent(ports, {
       type: mount.type,
@@ -48,16 +50,16 @@ export async function whatIsFull(
       work: async (agent, signal) =>
         (await agent.checkFreeSpace?.(mount, { ...context, signal })) ?? OK,
     });
-    return code === FULL ? `${mount.name} is full: ${detail}` : null;
+    const isFull = code === FULL || code === FAILS_OVER;
+    return isFull ? { code, detail: `${mount.name} is full: ${detail}` } : null;
   });
-  return (await Promise.all(answers)).find((text) => text !== null) ?? null;
+  return (await Promise.all(answers)).find((full) => full !== null) ?? null;
 }
 
-/** `full` comes from `whatIsFull`. The application's own messages stay. A standby has a disk of its own. */
-export function blamedOn<T extends Failure>(full: string | null, failure: T): T {
+/** `full` comes from `whatIsFull`. The application's own messages stay. */
+export function blamedOn<T extends Failure>(full: Failure | null, failure: T): T {
   if (full === null) return failure;
-  const code = failure.code === 'PRIMARY_CRASHED' ? failure.code : FULL;
-  return { ...failure, code, detail: `${failure.detail}; ${full}` };
+  return { ...failure, code: full.code, detail: `${failure.detail}; ${full.detail}` };
 }
 
 /** Moves the action's deadline while it waits. Rejects when the context's signal aborts. */
@@ -70,8 +72,8 @@ export async function waitForFreeSpace(
   for (;;) {
     const full = await whatIsFull(ports, definition, context);
     context.signal.throwIfAborted();
-    if (full === null) return;
-    context.progress?.({ withinMs, detail: `waits, because ${full}` });
+    if (full?.code !== FULL) return;
+    context.progress?.({ withinMs, detail: `waits, because ${full.detail}` });
     await ports.clock.after(ASK_EVERY_MS, context.signal);
   }
 }

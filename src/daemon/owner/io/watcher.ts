@@ -28,7 +28,7 @@ import type { GroupContext, Output } from '../../effects.ts';
 import type { OfKind } from '../../events.ts';
 import type { Ports } from '../../world.ts';
 import { callAgent } from './call-agent.ts';
-import { blamedOn, filesystemsBelow, whatIsFull } from './free-space.ts';
+import { blamedOn, type Failure, filesystemsBelow, whatIsFull } from './free-space.ts';
 import { StorageClock } from './storage-clock.ts';
 
 type WatcherPorts = Pick<Ports, 'clock' | 'agents' | 'post'> &
@@ -262,7 +262,7 @@ export class Watcher {
     const { definition, context } = watch;
     const { group, epoch, resources } = context;
     const failure = { resource: definition.name, code: code ?? 'NOT_RUNNING', detail, lastedMs };
-    const report = (full: string | null): void => {
+    const report = (full: Failure | null): void => {
       if (this.#watches.get(keyOf(group, definition.name)) !== watch) return;
       this.#ports.post({ kind: 'broken', group, epoch, ...blamedOn(full, failure) });
     };

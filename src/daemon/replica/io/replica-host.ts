@@ -3,6 +3,7 @@ import { databaseOn, isReplicated, legDevices, type MirrorName } from '../../../
 import { groupOf } from '../../../cluster/queries.ts';
 import { splitEndpoint } from '../../../linux/network/endpoint.ts';
 import { failsOverAfterCrash } from '../../../planner/crash.ts';
+import type { PlacementQuestion } from '../../../planner/placement.ts';
 import { maxPreflightAgeMs } from '../../../planner/planner-input.ts';
 import type { ReplicaSubject } from '../../../resources/agent.ts';
 import { contextOf } from '../../owner/group-context.ts';
@@ -32,15 +33,19 @@ export function subjectOf(world: ReplicaWorld, name: MirrorName): ReplicaSubject
 }
 
 /** Whether the leader would give the group to the other leg at once. */
-export function mayFailOver({ node, clock }: ReplicaWorld, name: MirrorName): boolean {
+export function mayFailOver(world: ReplicaWorld, name: MirrorName): boolean {
+  const question = questionOf(world, name);
+  return question !== null && failsOverAfterCrash(question);
+}
+
+/** The group as this node sees it. Null: it is deleted. */
+export function questionOf(
+  { node, clock }: ReplicaWorld,
+  name: MirrorName,
+): PlacementQuestion | null {
   const { state } = node.replica;
   const group = groupOf(state, name.group);
-  if (group === null) return false;
+  if (group === null) return null;
   const view = node.detection.view(clock.now(), [name.group]);
-  return failsOverAfterCrash({
-    state,
-    view,
-    group,
-    maxPreflightAgeMs: maxPreflightAgeMs(node.config),
-  });
+  return { state, view, group, maxPreflightAgeMs: maxPreflightAgeMs(node.config) };
 }

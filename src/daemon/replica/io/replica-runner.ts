@@ -6,6 +6,7 @@ import type { Millis } from '../../../lib/ids.ts';
 import { abortable } from '../../../linux/deadline.ts';
 import { SingleFlight } from '../../../linux/single-flight.ts';
 import type { Question } from '../../../mesh/question.ts';
+import { hasSuccessor } from '../../../planner/crash.ts';
 import type { ReplicaPort, Space } from '../../../replica/port.ts';
 import {
   faultOfLeg,
@@ -20,7 +21,7 @@ import type { LocalReplica } from '../../../resources/storage/replicated/agent.t
 import type { OfKind } from '../../events.ts';
 import { BeforeCopy } from '../../mirror/io/before-copy.ts';
 import { problemOf, waysTo } from '../../mirror/io/mirror-world.ts';
-import { mayFailOver, subjectOf } from './replica-host.ts';
+import { mayFailOver, questionOf, subjectOf } from './replica-host.ts';
 import { CopyDelay, reportOf } from './replica-report.ts';
 import { ReplicaTasks } from './replica-tasks.ts';
 import type { Phase, ReplicaWorld } from './replica-world.ts';
@@ -58,6 +59,7 @@ export class ReplicaRunner implements LocalReplica {
       place: { clusterId: world.node.config.clusterId, node: world.node.config.node },
       subject: () => subjectOf(world, name),
       take: (signal) => this.#take(signal),
+      isPaired: (pairing) => this.#isPaired(pairing),
       updateStandby: () => this.updateStandby(),
       mayFailOver: () =>
         this.#state.running.log?.kind !== 'commit-alone' && mayFailOver(world, name),
@@ -93,6 +95,11 @@ export class ReplicaRunner implements LocalReplica {
 
   get hasStandby(): boolean {
     return this.port.look().kind === 'standby';
+  }
+
+  get hasSuccessor(): boolean {
+    const question = questionOf(this.#world, this.#name);
+    return question !== null && hasSuccessor(question);
   }
 
   checkLeg(): Promise<Problem | null> {
@@ -168,6 +175,12 @@ export class ReplicaRunner implements LocalReplica {
         this.#step({ kind: 'withdraw' });
       }
     }
+  }
+
+  async #isPaired(pairing: number): Promise<boolean> {
+    const standing = this.#standing();
+    const isLogged = standing.pairing === pairing && standing.isCurrent && standing.isPeerCurrent;
+    return isLogged && (await this.checkLeg()) === null;
   }
 
   #noteFault(fault: Problem | null, { lineage, pairings, isRolledBack }: Standing): void {

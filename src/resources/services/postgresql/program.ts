@@ -1,4 +1,5 @@
 /** PostgreSQL, from the programs of the distribution. The distribution's own instance is not used. */
+
 import { dirname } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
 import { linesOfPidFile } from '../../programs/application/pid-file.ts';
@@ -16,6 +17,7 @@ import { probe, readiness } from './probe.ts';
 import { psql } from './psql.ts';
 import { replacing } from './replacing.ts';
 import { reportHole } from './replication/archive.ts';
+import { wasShutDown } from './replication/control-file.ts';
 import { PostgresqlLeg } from './replication/leg.ts';
 import { FIRST_VERSION, ROLE, unsupported } from './replication/names.ts';
 import { dropSlotOfFormerLeg } from './replication/slot.ts';
@@ -159,6 +161,7 @@ export const service: Service = {
   },
 
   launchOptions,
+  wasShutDown,
   localAccess,
   sortGuard,
   endWaits,

@@ -18,6 +18,8 @@ import { FilesystemSpace } from '../filesystem/free-space.ts';
 /** What this node knows of one replicated database. Each null means that nothing is wrong. */
 export type LocalReplica = {
   readonly hasStandby: boolean;
+  /** The other leg could take the group. */
+  readonly hasSuccessor: boolean;
   /** Why this node could not serve its leg. It reads the disk. */
   checkLeg(): Promise<Problem | null>;
   /** Why the log no longer lets this node serve. */
@@ -54,7 +56,12 @@ export function replicatedAgent(
       // Only a warning, because this leg may be the only current one.
       return DEGRADED.has(disk.status) ? { ...disk, status: 0 } : disk;
     },
-    checkFreeSpace: checkDisk,
+    /** The standby has a disk of its own, so the group need not wait for free space on this one. */
+    async checkFreeSpace(definition, context) {
+      const disk = await checkDisk(definition, context);
+      const failsOver = disk.code === 'FILESYSTEM_FULL' && legOf(definition, context).hasSuccessor;
+      return failsOver ? { ...disk, code: 'PRIMARY_CRASHED' } : disk;
+    },
     prepare: nothing,
     // The promotion checks the leg anyway. Any other start may create data before it does.
     start: async (definition, context) =>

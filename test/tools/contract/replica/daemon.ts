@@ -41,6 +41,7 @@ const context = contextOf({
 });
 const agent = new ServiceAgent({ clock, logDirectory }, service);
 let takes = 0;
+let loggedPairing: number | null = null;
 const port = assertDefined(
   agent.openReplica,
   'a service with legs',
@@ -51,6 +52,7 @@ const port = assertDefined(
   take: async () => {
     takes += 1;
   },
+  isPaired: async (pairing) => pairing === loggedPairing,
   updateStandby: async () => null,
   mayFailOver: () => false,
 });
@@ -64,6 +66,10 @@ const calls = {
   adopt: (note: unknown) => agent.adopt(definition, context, note),
   /** How often a start has gone alone. */
   takes: () => takes,
+  /** The log says that both legs are current through this pairing. */
+  logPairing(pairing: number | null) {
+    loggedPairing = pairing;
+  },
   remarks: () => readRemarks(GROUP, RESOURCE),
   restartFinding: () => records.unsafeRestart,
   record() {

@@ -73,6 +73,52 @@ export function operatorCases(build: Build): void {
     await expectNoWarning(pair);
   });
 
+  it('does not claim that the commits wait if an operator has started the server', async () => {
+    const { owner } = await paired(build);
+    expect(await owner.daemon.look()).toMatchObject({ required: expect.any(Number) });
+    await owner.shell('pg_ctl -D $data stop; pg_ctl -D $data -l /dev/null -o "-k $shared" start');
+    expect(await owner.daemon.look()).toMatchObject({ kind: 'primary', required: null });
+  });
+
+  it('sees the end of the stream, and lets the commits go on, while it cannot log in', async () => {
+    const pair = await paired(build);
+    const { owner, other } = pair;
+    await owner.sql('create role app login superuser');
+    await owner.shell(`sed -i '1i local all app trust\\nlocal all all reject' $data/pg_hba.conf
+      pg_ctl -D $data reload; sleep 0.2`);
+    await owner.signal('postgres .local.', 'TERM');
+    const lookAfterPause = async () => {
+      await owner.daemon.look();
+      await owner.shell('sleep 3.5');
+      return await owner.daemon.look();
+    };
+    expect(await lookAfterPause()).toMatchObject({ kind: 'primary', sample: null });
+    await other.daemon.stopStandby();
+    expect(await pair.sample()).toMatchObject({ stream: null });
+    const commit = owner.shell(`psql -XAtq -U app -d postgres -c 'create table alone ()'`);
+    await expect(owner.daemon.release()).rejects.toThrow('pg_hba.conf rejects');
+    expect(await commit).toBe('');
+  });
+
+  it('tells the crash of a promoted primary from a stop, and restarts it without giving the standby up', async () => {
+    const pair = await paired(build);
+    await pair.move();
+    await pair.join();
+    const { daemon } = pair.owner;
+    await daemon.logPairing((await pair.sample()).stream?.pairing ?? null);
+    const takes = await daemon.takes();
+    await pair.owner.signal('walwriter', 'KILL');
+    await expect
+      .poll(() => daemon.act('monitor'), { timeout: 30_000 })
+      .toMatchObject({ code: 'APPLICATION_EXITED' });
+    await pair.restart();
+    expect(await daemon.takes()).toBe(takes);
+    const { state, answer } = await pair.commit(1);
+    expect(state).toBe('waits');
+    await daemon.release();
+    expect(await answer).toBe('');
+  });
+
   it('gives pg_basebackup a backup that starts and commits elsewhere', async () => {
     const pair = await paired(build);
     await pair.move();

@@ -3,6 +3,7 @@ import { dirname } from 'node:path';
 import { open } from '../../../../linux/files.ts';
 import { pin } from '../../../../linux/host/trusted-path.ts';
 import type { LegPlace } from '../../legs.ts';
+import type { Site } from '../../port.ts';
 import { stepFailure } from './names.ts';
 
 /** These fields come first, and have had the same place in every version with a standby. */
@@ -28,20 +29,31 @@ export const LIMITS = {
 
 /** Null: the file is missing or too short. It starts no program, because clients may wait. */
 export function readControl({ site, setup }: LegPlace): Promise<Control | null> {
-  const read = async (): Promise<Control | null> => {
-    await using pinned = await pin(`${site.directory}/global/pg_control`);
-    if (!pinned.facts.isFile()) return null;
-    await using file = await open(pinned.handle, 'r');
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(OFFSETS.end), 0, OFFSETS.end, 0);
-    if (bytesRead < OFFSETS.end) return null;
-    return {
-      identifier: `${buffer.readBigUInt64LE(OFFSETS.identifier)}`,
-      isShutDown: buffer.readUInt32LE(OFFSETS.state) === SHUT_DOWN,
-      checkpoint: Number(buffer.readBigUInt64LE(OFFSETS.checkpoint)),
-      redo: Number(buffer.readBigUInt64LE(OFFSETS.redo)),
-    };
+  return setup.wait(controlOf(site).catch(nullIfMissing));
+}
+
+/**
+ * The server also removes its lock file when it exits after the crash of a child. Only a replicated one is asked,
+ * because any other is restarted in place in both cases.
+ */
+export async function wasShutDown(site: Site): Promise<boolean> {
+  return (
+    site.copied === undefined || (await controlOf(site).catch(() => null))?.isShutDown === true
+  );
+}
+
+async function controlOf({ directory }: Site): Promise<Control | null> {
+  await using pinned = await pin(`${directory}/global/pg_control`);
+  if (!pinned.facts.isFile()) return null;
+  await using file = await open(pinned.handle, 'r');
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(OFFSETS.end), 0, OFFSETS.end, 0);
+  if (bytesRead < OFFSETS.end) return null;
+  return {
+    identifier: `${buffer.readBigUInt64LE(OFFSETS.identifier)}`,
+    isShutDown: buffer.readUInt32LE(OFFSETS.state) === SHUT_DOWN,
+    checkpoint: Number(buffer.readBigUInt64LE(OFFSETS.checkpoint)),
+    redo: Number(buffer.readBigUInt64LE(OFFSETS.redo)),
   };
-  return setup.wait(read().catch(nullIfMissing));
 }
 
 export function nullIfMissing(error: unknown): null {

@@ -6,7 +6,7 @@ import type { Generation } from '../../../../cluster/mirror-generation.ts';
 import { WITHDRAWN } from '../../../../lib/clock.ts';
 import { HoldfastError } from '../../../../lib/error.ts';
 import type { Millis } from '../../../../lib/ids.ts';
-import { pollUntil, withDeadline } from '../../../../linux/deadline.ts';
+import { abortable, pollUntil, withDeadline } from '../../../../linux/deadline.ts';
 import { KeyedMutex } from '../../../../linux/keyed-mutex.ts';
 import {
   isRunning,
@@ -31,6 +31,7 @@ import { probeDisk, spaceOf } from './disk.ts';
 import { advanceGeneration, readLeg, writeAmongData, writeLabel } from './leg-files.ts';
 import { stepFailure } from './names.ts';
 import {
+  lacksOwnSettings,
   ownOptions,
   type Role,
   readRole,
@@ -42,6 +43,7 @@ import { Session } from './session.ts';
 import { dropSlotIfLarge } from './slot.ts';
 import { launchOf, lockState, Standby } from './standby.ts';
 import { LAST_REPLAY_OPTIONS } from './standby-options.ts';
+import { UnreachablePrimary } from './unreachable.ts';
 
 /** After a fast shutdown of this long, the server is killed. It then replays more at its next start. */
 const STOP_WITHIN_MS: Millis = 10_000;
@@ -64,6 +66,9 @@ export class PostgresqlLeg implements Leg {
   readonly #turns = new KeyedMutex();
   /** The main process of any server on the data, and the place where it was found. */
   #found: { readonly mark: ProcessMark; readonly place: LegPlace } | null = null;
+  /** An operator has started that server without the file of own settings, so its commits wait for nobody. */
+  #isUntold = false;
+  #unreachable: UnreachablePrimary | null = null;
   #hasStandby = false;
   /** What the file of own settings says. Undefined: this daemon has not read it. */
   #role: Role | null | undefined;
@@ -241,15 +246,20 @@ export class PostgresqlLeg implements Leg {
     return found.every(Boolean);
   }
 
-  async prepareLaunch(place: LegPlace): Promise<readonly string[]> {
+  async prepareLaunch(place: LegPlace, signal: AbortSignal): Promise<readonly string[]> {
     const { site, setup } = place;
+    const { host } = this.#tools;
+    // The recovery may fail, so the standby stays current until the server answers. Its commits wait meanwhile.
+    const last = this.#role?.kind === 'primary' ? this.#role.required : null;
+    const required = last !== null && (await abortable(host.isPaired(last), signal)) ? last : null;
+    if (required === null) await host.take(signal);
     const [standby, recovery] = [
       `${site.directory}/standby.signal`,
       `${site.directory}/recovery.signal`,
     ];
     if (await this.#tools.home.isInhabited()) await this.stop();
     await removeOverrides(place);
-    await this.#tell(place, null);
+    await this.#tell(place, required);
     if ((await setup.metadata(standby)) !== null) {
       await writeAmongData(place, 'recovery.signal', OWN_SIGNAL);
       await setup.run('sh', '-c', 'rm "$0" && sync -d "$1"', standby, site.directory);
@@ -269,7 +279,7 @@ export class PostgresqlLeg implements Leg {
   }
 
   get #required(): number | null {
-    return this.#role?.kind === 'primary' ? this.#role.required : null;
+    return this.#role?.kind === 'primary' && !this.#isUntold ? this.#role.required : null;
   }
 
   /** @throws HoldfastError REPLICA_STEP_FAILED */
@@ -311,7 +321,8 @@ export class PostgresqlLeg implements Leg {
     const { home, locate } = this.#tools;
     this.#hasStandby = await home.isInhabited();
     if (this.#found !== null && isRunning(this.#found.mark)) return;
-    [this.#found, this.#sample, this.#archiving] = [null, null, null];
+    [this.#found, this.#sample, this.#archiving, this.#unreachable] = [null, null, null, null];
+    this.#isUntold = false;
     this.#session.close();
     const place = await locate(NEVER);
     if (this.#role === undefined) {
@@ -319,8 +330,9 @@ export class PostgresqlLeg implements Leg {
       this.#role ??= role;
     }
     const mark = await this.#holder(place);
+    const isUntold = mark !== null && (await lacksOwnSettings(place.site, mark));
     this.#hasStandby = await home.isInhabited();
-    this.#found = mark && { mark, place };
+    [this.#found, this.#isUntold] = [mark && { mark, place }, isUntold];
   }
 
   async #holder({ site, setup }: LegPlace): Promise<ProcessMark | null> {
@@ -334,11 +346,20 @@ export class PostgresqlLeg implements Leg {
     if (this.#found === null || this.#hasStandby) return null;
     const { place, mark } = this.#found;
     if (!this.#session.isOpen && (await lockState(place)) !== 'ready') return null;
+    const sample = await this.#ask(place).catch((error: unknown) => {
+      if (!(error instanceof HoldfastError)) throw error;
+      this.#unreachable ??= new UnreachablePrimary(this.#tools.clock, mark);
+      return this.#unreachable.sample(place);
+    });
+    return isRunning(mark) ? sample : null;
+  }
+
+  async #ask(place: LegPlace): Promise<Sample | null> {
     const first = await this.#primary.sample(place, this.#required);
+    this.#unreachable = null;
     // When the main process dies, the stream may end a moment before this session. The standby must stay current then.
     const hasEnded = first?.stream === null && this.#sample?.stream !== null;
-    const sample = hasEnded ? await this.#primary.sample(place, this.#required) : first;
-    return isRunning(mark) ? sample : null;
+    return hasEnded ? await this.#primary.sample(place, this.#required) : first;
   }
 }
 

@@ -7,6 +7,7 @@
  */
 import { z } from 'zod';
 import { lchown, readFile, rename, rm, writeFile } from '../../../../linux/files.ts';
+import type { ProcessMark } from '../../../../linux/process/process.ts';
 import type { LegPlace } from '../../legs.ts';
 import type { Site } from '../../port.ts';
 import { WRITE_WHOLE } from '../../setup.ts';
@@ -38,11 +39,16 @@ const EDIT_LINES = `${WRITE_WHOLE}; text=$(sed "$1" "$0") && printf '%s\\n' "$te
 
 const fileOf = ({ run }: Site): string => `${run}+conf`;
 
+const optionOf = (site: Site): string => `--config-file=${fileOf(site)}`;
+
+/** A server that has ended has no command line. */
+export async function lacksOwnSettings(site: Site, { pid }: ProcessMark): Promise<boolean> {
+  const command = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '');
+  return command !== '' && !command.split('\0').includes(optionOf(site));
+}
+
 /** pg_rewind needs the hints, unless the data have checksums. */
-export const ownOptions = (site: Site): readonly string[] => [
-  `--config-file=${fileOf(site)}`,
-  '--wal-log-hints=on',
-];
+export const ownOptions = (site: Site): readonly string[] => [optionOf(site), '--wal-log-hints=on'];
 
 /** A subscriber must not get a row that the standby lacks, so logical slots wait for it as the commits do. */
 export function valuesOfPrimary(site: Site, required: number | null): Values {
