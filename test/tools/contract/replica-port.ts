@@ -11,11 +11,13 @@ import type { Build } from './replica/machine.ts';
 import { operatorCases } from './replica/operators.ts';
 import { settingsCases } from './replica/settings.ts';
 import { subscriberCases } from './replica/subscribers.ts';
+import { userFileCases } from './replica/user-files.ts';
 
 export function replicaContract(build: Build): void {
   describe(`a leg of PostgreSQL ${build.version}`, { timeout: 180_000 }, () => {
     describe('commits', () => commitCases(build));
     describe('copies', () => copyCases(build));
+    describe('files of the user', () => userFileCases(build));
     describe('settings', () => settingsCases(build));
     describe('archive', () => archiveCases(build));
     describe('operators', () => operatorCases(build));

@@ -5,9 +5,9 @@ import type { Build, Machine } from './machine.ts';
 import { alone, type Pair, paired, WELL } from './pair.ts';
 import { HOSTS } from './places.ts';
 
-const REWOUND = 'pg_rewind: Done';
+export const REWOUND = 'pg_rewind: Done';
 /** The last line of pg_basebackup's progress. */
-const COPIED = /\d\/\d tablespace/;
+export const COPIED = /\d\/\d tablespace/;
 const OUR_SLOT = `select count(*) from pg_replication_slots where slot_name = 'holdfast'`;
 
 /** The old owner is back, with the row 2 that its successor lacks. */

@@ -44,7 +44,7 @@ const OF_ONE_LEG = [
 /** A larger file is a dump or a log. */
 const LARGEST_FILE = '-512k';
 const IS_SHARED = OF_ONE_LEG.map((name) => `! -name '${name}'`).join(' ');
-const IS_SETTING = `-xtype f -readable ${IS_SHARED} -size ${LARGEST_FILE}`;
+export const IS_SETTING = `-xtype f -readable ${IS_SHARED} -size ${LARGEST_FILE}`;
 /** In the data directory $0. The arguments are the paths that settings name. */
 const LIST = `find "$0/" -mindepth 1 -maxdepth 1 ${IS_SETTING} -print0 &&
 find "$0/" -mindepth 1 -maxdepth 3 -type d \\

@@ -17,6 +17,7 @@ import { WRITE_WHOLE } from '../../setup.ts';
 import { programOf, readControl } from './control-file.ts';
 import { readLeg, setCopying, writeGeneration } from './leg-files.ts';
 import { causeIn, ROLE, SLOT, stepFailure } from './names.ts';
+import { putBackCommand, setAsideCommand, shelterOf } from './user-files.ts';
 
 export type Copy = Following & {
   readonly place: LegPlace;
@@ -68,13 +69,18 @@ export async function copyData(copy: Copy): Promise<CopyKind> {
   const reading = await readLeg(place);
   let kind = kindOfCopy(reading, copy);
   for (const path of invitation.tablespaces) await prepareTablespace(place, path, reading.holds);
-  if (kind !== 'none') await setCopying(place, true);
+  if (kind !== 'none') {
+    // If this refuses, the leg stays whole.
+    await prepareSetAside(copy);
+    await setCopying(place, true);
+  }
   if (kind === 'rewind' && !(await rewind(copy))) kind = 'full';
   if (kind === 'full') await copyInFull(copy);
   // The slots of an earlier primary would keep WAL for ever, and would collide with the copies of the owner's.
   const ofStandby = invitation.syncsSlots ? '*' : SLOT;
   await place.setup.run('sh', '-c', FINISH, place.site.directory, kind === 'none' ? ofStandby : '');
   if (kind === 'none') return kind;
+  await execute(copy, `emptying ${shelterOf(place)}`, putBackCommand(place));
   // The copy has brought the owner's generation, which these data have not reached.
   const first = { lineage, pairing: 0, count: 0 };
   await writeGeneration(place, first, { identifier: invitation.identifier, checkpoint: 0 });
@@ -107,6 +113,8 @@ async function rewind(copy: Copy): Promise<boolean> {
     await copy.place.setup.run('rm', '-f', `${directory}/recovery.signal`);
     if (!(await readControl(copy.place))?.isShutDown)
       await perform(copy, 'postgres', ['--single', '-D', directory, ...RECOVERY, 'template1']);
+    // The recovery may need a directory with settings.
+    await setAside(copy);
     await perform(copy, 'pg_rewind', [
       '--progress',
       '--no-ensure-shutdown',
@@ -131,6 +139,7 @@ async function copyInFull(copy: Copy): Promise<void> {
   const hasWalLink = (await setup.metadata(`${site.directory}/pg_wal`))?.isSymbolicLink();
   const wal = linked.slice(0, hasWalLink ? 1 : 0).filter((path) => isWithin(path, site.copied));
   const places = [site.directory, ...wal, ...invitation.tablespaces];
+  await setAside(copy);
   for (const path of places) await makeEmpty(place, path);
   await perform(copy, 'pg_basebackup', [
     '--progress',
@@ -143,6 +152,18 @@ async function copyInFull(copy: Copy): Promise<void> {
     ...wal.map((path) => `--waldir=${path}`),
     `--dbname=${connectionOf(copy, 'holdfast_copy')}`,
   ]);
+}
+
+async function prepareSetAside({ place, invitation }: Copy): Promise<readonly string[] | null> {
+  const linked = await place.setup.list('sh', '-c', LINKED, place.site.directory);
+  const command = await setAsideCommand(place, [...linked, ...invitation.tablespaces]);
+  if (command !== null) await makeOwn(place, shelterOf(place));
+  return command;
+}
+
+async function setAside(copy: Copy): Promise<void> {
+  const command = await prepareSetAside(copy);
+  if (command !== null) await execute(copy, `filling ${shelterOf(copy.place)}`, command);
 }
 
 /**
@@ -180,21 +201,18 @@ async function makeOwn({ site, setup }: LegPlace, path: string): Promise<void> {
 }
 
 async function perform(copy: Copy, name: string, argv: readonly string[]): Promise<void> {
-  const { place, run, signal } = copy;
   const watch = setInterval(() => void reportProgress(copy), LOOK_EVERY_MS);
   try {
-    const command = [
-      ...place.setup.prefix,
-      'env',
-      'LC_MESSAGES=C',
-      programOf(place, name),
-      ...argv,
-    ];
-    const { status } = await run.perform(command, NO_LIMIT_MS, { signal });
-    if (status !== 0) throw stepFailure(`${name}: ${causeIn(await run.output(OUTPUT_BYTES))}`);
+    await execute(copy, name, [programOf(copy.place, name), ...argv]);
   } finally {
     clearInterval(watch);
   }
+}
+
+async function execute({ place, run, signal }: Copy, step: string, argv: readonly string[]) {
+  const command = [...place.setup.prefix, 'env', 'LC_MESSAGES=C', ...argv];
+  const { status } = await run.perform(command, NO_LIMIT_MS, { signal });
+  if (status !== 0) throw stepFailure(`${step}: ${causeIn(await run.output(OUTPUT_BYTES))}`);
 }
 
 async function reportProgress({ run, progress, signal }: Copy): Promise<void> {
