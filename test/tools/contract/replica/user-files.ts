@@ -111,4 +111,16 @@ export function userFileCases(build: Build): void {
     expect(await old.shell('cat $data/backups/monday.sql')).toBe('monday');
     expect(await pair.rows(old)).toEqual([1]);
   });
+
+  it('names an entry that the owner cannot read, before the other leg is touched', async () => {
+    const pair = await paired(build);
+    await pair.other.asRoot('install -m 600 $data/postgresql.conf $data/postgresql.conf.bak');
+    await expect(failOverAndJoin(pair)).rejects.toThrow(
+      'cannot read /srv/shop/data/postgresql.conf.bak',
+    );
+    await pair.owner.asRoot('chown $user $data/*.bak; mkdir -m 700 $data/private');
+    await expect(pair.join()).rejects.toThrow('cannot read /srv/shop/data/private');
+    await pair.owner.asRoot('rmdir $data/private');
+    expect(await pair.join()).toContain(REWOUND);
+  });
 }

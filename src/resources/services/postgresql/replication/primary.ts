@@ -18,6 +18,7 @@ import { ROLE, standbyName, stepFailure, unsupported } from './names.ts';
 import { commentOut, removeOverrides, valuesOfPrimary, writeOwnSettings } from './own-settings.ts';
 import { queryApart, type Session } from './session.ts';
 import { CREATE_SLOT } from './slot.ts';
+import { refuseUnreadable } from './user-files.ts';
 
 /** A standby that has not got its first WAL yet has no position. */
 const SAMPLE = `select json_build_object(
@@ -109,7 +110,9 @@ export class Primary {
   async open(place: LegPlace, password: string): Promise<Omit<Invitation, 'settings'>> {
     const facts = await this.facts(place);
     const { identifier, settings } = facts;
+    const tablespaces = facts.tablespaces.filter((path) => path.startsWith('/'));
     refuseUnfit(place, facts);
+    await refuseUnreadable(place, tablespaces);
     if (settings['ssl'] !== 'on') await turnTlsOn(place);
     await queryApart(place, endSessions('false', END_WITHIN_MS));
     await openLogin(place, password);
@@ -125,7 +128,7 @@ export class Primary {
       identifier,
       limits: Object.fromEntries(Object.keys(LIMITS).map((name) => [name, Number(settings[name])])),
       syncsSlots: syncsSlots(place, facts),
-      tablespaces: facts.tablespaces.filter((path) => path.startsWith('/')),
+      tablespaces,
       databaseBytes: Number(await queryApart(place, size)),
     };
   }

@@ -71,6 +71,30 @@ const PUT_BACK = `${MERGE}; restore() {
 }
 [ -z "$(ls -A "$0" 2> /dev/null)" ] || { each "$0" "$1" restore && sync -f "$0" "$1"; }`;
 
+/** An entry that vanishes during the search is not readable either. */
+const FIRST_UNREADABLE = `find -H "$@" '(' -type f ! -readable -o -type d ! '(' -readable -executable ')' ')' \\
+  -exec test -e {} ';' -print -quit`;
+
+/**
+ * On the owner. A copy fails on such an entry, but only after it has destroyed the other leg.
+ *
+ * @throws HoldfastError REPLICA_STEP_FAILED
+ */
+export async function refuseUnreadable({ site, setup }: LegPlace, tablespaces: readonly string[]) {
+  const { stdout } = await setup.ask(
+    'sh',
+    '-c',
+    FIRST_UNREADABLE,
+    'sh',
+    site.directory,
+    ...tablespaces,
+  );
+  if (stdout === '') return;
+  throw stepFailure(
+    `${site.account.name} cannot read ${stdout.trim()} on the owner, so a copy would fail; change its owner, or move it elsewhere`,
+  );
+}
+
 export const shelterOf = ({ site }: LegPlace): string => `${site.directory}.holdfast-kept`;
 
 /** The command that ends a copy. It also brings back what an earlier copy has left in the shelter. */
