@@ -118,9 +118,8 @@ export type ImageRecord = {
 export type ReplicaSubject = {
   readonly definition: ResourceDefinition;
   readonly context: Omit<ActionContext, 'signal'>;
-  /** The addresses on the interconnects: of this node, and of the nodes of both legs. */
+  /** The addresses of this node on the interconnects. */
   readonly ownHosts: readonly string[];
-  readonly legHosts: readonly string[];
 };
 
 /** Port: the daemon's side of one replicated database (src/replica/README.md). */

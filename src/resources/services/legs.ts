@@ -23,7 +23,7 @@ import type { Sites } from './sites.ts';
 import { StandbyHome } from './standby-home.ts';
 
 /** A leg as the log defines it now. `setup` runs as the service's user. */
-export type LegPlace = Pick<ReplicaSubject, 'ownHosts' | 'legHosts'> & {
+export type LegPlace = Pick<ReplicaSubject, 'ownHosts'> & {
   readonly site: Site & { readonly copied: string };
   readonly setup: Setup;
 };
@@ -114,10 +114,10 @@ export class Legs {
   }
 
   async #locate(host: ReplicaHost, signal: AbortSignal): Promise<LegPlace> {
-    const { action, ownHosts, legHosts } = actionOf(host, signal);
+    const { action, ownHosts } = actionOf(host, signal);
     const setup = await this.#parts.sites.setupOutsideStart(action);
     const site = this.#parts.sites.of(action);
-    return { site: { ...site, copied: site.copied ?? site.directory }, setup, ownHosts, legHosts };
+    return { site: { ...site, copied: site.copied ?? site.directory }, setup, ownHosts };
   }
 
   async #requireFit(action: ServiceAction): Promise<void> {

@@ -1,5 +1,5 @@
 /** What the database's agent learns from the committed state about one replicated database. */
-import { databaseOn, isReplicated, legDevices, type MirrorName } from '../../../cluster/mirror.ts';
+import { databaseOn, isReplicated, type MirrorName } from '../../../cluster/mirror.ts';
 import { groupOf } from '../../../cluster/queries.ts';
 import { splitEndpoint } from '../../../linux/network/endpoint.ts';
 import { failsOverAfterCrash } from '../../../planner/crash.ts';
@@ -20,15 +20,13 @@ export function subjectOf(world: ReplicaWorld, name: MirrorName): ReplicaSubject
   );
   const definition = storage && databaseOn(storage, context.resources);
   if (storage === undefined || definition === undefined) return null;
-  const hostsOf = (leg: string) => {
-    const { addresses = {} } = node.members.all.find((member) => member.node === leg) ?? {};
-    return Object.values(addresses).flatMap((address) => splitEndpoint(address)?.host ?? []);
-  };
+  const { addresses = {} } =
+    node.members.all.find((member) => member.node === node.config.node) ?? {};
+  const hosts = Object.values(addresses).flatMap((address) => splitEndpoint(address)?.host ?? []);
   return {
     definition,
     context: { ...context, dataRecords: world.dataRecords(context) },
-    ownHosts: [...new Set(hostsOf(node.config.node))].toSorted(),
-    legHosts: [...new Set(legDevices(storage).keys().flatMap(hostsOf))].toSorted(),
+    ownHosts: [...new Set(hosts)].toSorted(),
   };
 }
 

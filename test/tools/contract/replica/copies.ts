@@ -208,6 +208,15 @@ export function copyCases(build: Build): void {
     await expectRefusal('/srv/shop/fast');
   });
 
+  it('admits a standby whose source address is not its interconnect address', async () => {
+    const pair = await alone(build);
+    await pair.other.asRoot(
+      `ip address add 10.99.1.77/24 dev wire; ip route add ${HOSTS.node1} dev wire src 10.99.1.77`,
+    );
+    await pair.join();
+    expect(await pair.owner.sql('select client_addr from pg_stat_replication')).toBe('10.99.1.77');
+  });
+
   it('admits one connection for each pairing, and only with TLS and channel binding', async () => {
     const pair = await alone(build, {
       settings: 'ssl = off',

@@ -48,7 +48,7 @@ const port = assertDefined(
 )({
   name: { group: GROUP, resource: storage.name },
   place: context,
-  subject: () => ({ definition, context, ownHosts: [HOSTS[node]], legHosts: Object.values(HOSTS) }),
+  subject: () => ({ definition, context, ownHosts: [HOSTS[node]] }),
   take: async () => {
     takes += 1;
   },

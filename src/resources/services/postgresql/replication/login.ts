@@ -5,7 +5,6 @@
  * Reference: the PostgreSQL manual, "The pg_hba.conf File" and the notes of pg_rewind; RFC 5802, RFC 7677.
  */
 import { createHmac, hash, pbkdf2, randomBytes } from 'node:crypto';
-import { isIP } from 'node:net';
 import { promisify } from 'node:util';
 import { CERTIFICATE, createCertificate, findKeyFault, KEY } from '../../certificate.ts';
 import type { LegPlace } from '../../legs.ts';
@@ -14,6 +13,14 @@ import { READER, ROLE, unsupported } from './names.ts';
 import { queryApart } from './session.ts';
 
 const MARK = '# set by Holdfast';
+/**
+ * They name no address, because the standby's source address and its reverse lookup need not match its interconnect
+ * address. The password is the protection.
+ */
+const RULES = [
+  `hostssl replication,postgres ${ROLE} all scram-sha-256 ${MARK}`,
+  `host replication,all ${ROLE} all reject ${MARK}`,
+];
 /** Puts the lines $1 first into the file $0, in place of its marked lines. It keeps the file's mode. */
 const SET_RULES = `${WRITE_WHOLE}; file=$(realpath -e "$0") && [ -r "$file" ] || exit
 rules() { printf '%s\\n' "$1"; grep -av '${MARK}$' "$file"; true; }
@@ -42,7 +49,7 @@ export const closeLogin = (keepsPassword: boolean): string =>
 
 export async function openLogin(place: LegPlace, password: string): Promise<void> {
   const file = await queryApart(place, 'show hba_file');
-  await place.setup.run('sh', '-c', SET_RULES, file, rulesFor(place.legHosts).join('\n'));
+  await place.setup.run('sh', '-c', SET_RULES, file, RULES.join('\n'));
   await queryApart(
     place,
     `${createRole(ROLE)}${createRole(READER)}
@@ -68,20 +75,6 @@ export async function turnTlsOn(place: LegPlace): Promise<void> {
     `alter system set ssl_key_file = '${KEY}'; alter system set ssl_cert_file = '${CERTIFICATE}';
     alter system set ssl = on`,
   );
-}
-
-/** The lines are the same on both nodes. A connection between loopback addresses comes from the first of them. */
-function rulesFor(hosts: readonly string[]): readonly string[] {
-  const sources = hosts.map((host) => {
-    if (host.startsWith('127.')) return '127.0.0.0/8';
-    return isIP(host) === 0 ? host : `${host}/${isIP(host) === 4 ? 32 : 128}`;
-  });
-  return [
-    ...[...new Set(sources)].map(
-      (source) => `hostssl replication,postgres ${ROLE} ${source} scram-sha-256`,
-    ),
-    `host replication,all ${ROLE} all reject`,
-  ].map((rule) => `${rule} ${MARK}`);
 }
 
 /** The server stores this, and so never sees the password itself. */
