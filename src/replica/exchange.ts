@@ -11,9 +11,9 @@ export const legReadingSchema = z.object({
   label: labelSchema.nullable(),
   /**
    * What the data directory holds. `half-copy`: a copy has begun, and has not led to a server that follows.
-   * `other`: files, but no database.
+   * `mount-point`: only `lost+found`. `other`: files, but no database.
    */
-  holds: z.enum(['nothing', 'primary', 'standby', 'half-copy', 'other']),
+  holds: z.enum(['nothing', 'primary', 'standby', 'half-copy', 'mount-point', 'other']),
   /** The system identifier of the database. All physical copies of it have the same. */
   identifier: name.nullable(),
   /** Null: no node has run these data as a leg. */
@@ -22,6 +22,16 @@ export const legReadingSchema = z.object({
   isRunning: z.boolean(),
 });
 export type LegReading = z.infer<typeof legReadingSchema>;
+
+/** For messages. Neither a first start nor pg_basebackup can fill a directory that has `lost+found`. */
+export const CONTENT: Readonly<Record<LegReading['holds'], string>> = {
+  nothing: 'no database',
+  primary: 'a database that is not a standby',
+  standby: 'a standby',
+  'half-copy': 'an unfinished copy',
+  'mount-point': 'only lost+found (mount the disk above the data directory, and not on it)',
+  other: 'files, but no database',
+};
 
 /** All settings together must fit into one frame of the mesh. */
 export const MOST_SETTINGS_BYTES = 2 * 1024 * 1024;

@@ -12,7 +12,7 @@ import { isEqual } from '../../lib/equal.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { NodeId } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
-import type { Label, LegReading } from '../../replica/exchange.ts';
+import { CONTENT, type Label, type LegReading } from '../../replica/exchange.ts';
 import { faultOfLeg, standingOf } from '../../replica/situation.ts';
 import type { MirrorAnswer, RequestOf, TrustAnswer } from '../api/operator.ts';
 import {
@@ -34,14 +34,6 @@ type Directory = Place & LegReading;
 
 /** The fields of an entry that describe the legs. */
 const FORMAT = { isReplicated: true, legBytes: 0, blockBytes: 0 } as const;
-
-const CONTENT: Readonly<Record<LegReading['holds'], string>> = {
-  nothing: 'no database',
-  primary: 'a database that is not a standby',
-  standby: 'a standby',
-  'half-copy': 'an unfinished copy',
-  other: 'files, but no database',
-};
 
 export class ReplicaCommands {
   readonly #cluster: MirrorCluster;

@@ -197,9 +197,11 @@ export function copyCases(build: Build): void {
       await expect(pair.join()).rejects.toThrow(new RegExp(`DIRECTORY_HAS_DATA.*${what}`));
       expect(await listing()).toBe(before);
     };
-    await other.asRoot('install -d -o $user $data; echo mine > $data/notes');
+    await other.asRoot('install -d -o $user $data; mkdir -m 700 $data/lost+found');
+    await expectRefusal('only lost.found .mount the disk above');
+    await other.asRoot('echo mine > $data/notes');
     await expectRefusal('files, but no database');
-    await other.shell('rm $data/notes; initdb -N $data');
+    await other.shell('rmdir $data/lost+found; rm $data/notes; initdb -N $data');
     await expectRefusal('another database');
     await other.shell('rm -r $data/*');
     await owner.asRoot('install -d -o $user $leg/fast');

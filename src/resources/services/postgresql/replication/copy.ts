@@ -8,7 +8,7 @@ import { dirname } from 'node:path';
 import { HoldfastError, hasCode } from '../../../../lib/error.ts';
 import { exposedPart, makeDirectory } from '../../../../linux/host/trusted-path.ts';
 import { isWithin } from '../../../../linux/mounts.ts';
-import type { LegReading } from '../../../../replica/exchange.ts';
+import { CONTENT, type LegReading } from '../../../../replica/exchange.ts';
 import type { Following } from '../../../../replica/port.ts';
 import type { ApplicationRun } from '../../../programs/application-run.ts';
 import type { LegPlace } from '../../legs.ts';
@@ -99,7 +99,7 @@ function kindOfCopy(
   // After a major upgrade, the old leg has another identifier.
   if (holds === 'nothing' || holds === 'half-copy' || isSameDatabase || generation !== null)
     return 'full';
-  const what = holds === 'other' ? 'files, but no database' : 'another database';
+  const what = identifier === null ? CONTENT[holds] : 'another database';
   throw new HoldfastError('REPLICA_DIRECTORY_HAS_DATA', {
     detail: `${place.site.directory} holds ${what}`,
   });

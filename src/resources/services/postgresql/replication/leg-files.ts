@@ -32,7 +32,7 @@ export async function readLeg(place: LegPlace): Promise<Omit<LegReading, 'isRunn
   const known = { label, identifier: control?.identifier ?? null, generation };
   if (copying === true) return { ...known, holds: 'half-copy', generation: null };
   if (control !== null) return { ...known, holds: signal === null ? 'primary' : 'standby' };
-  return { ...known, holds: (await setup.wait(isEmpty(site.directory))) ? 'nothing' : 'other' };
+  return { ...known, holds: await setup.wait(withoutDatabase(site.directory)) };
 }
 
 export async function writeLabel({ site, setup }: LegPlace, label: Label): Promise<void> {
@@ -84,7 +84,9 @@ export async function readJson<T>(path: string, schema: z.ZodType<T>, { setup }:
   }
 }
 
-async function isEmpty(directory: string): Promise<boolean> {
+async function withoutDatabase(directory: string): Promise<LegReading['holds']> {
   await using entries = await opendir(directory).catch(nullIfMissing);
-  return entries === null || (await entries.read()) === null;
+  const first = await entries?.read();
+  if (!first) return 'nothing';
+  return first.name === 'lost+found' && !(await entries?.read()) ? 'mount-point' : 'other';
 }
