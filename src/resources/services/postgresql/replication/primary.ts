@@ -110,9 +110,8 @@ export class Primary {
   async open(place: LegPlace, password: string): Promise<Omit<Invitation, 'settings'>> {
     const facts = await this.facts(place);
     const { identifier, settings } = facts;
-    const tablespaces = facts.tablespaces.filter((path) => path.startsWith('/'));
     refuseUnfit(place, facts);
-    await refuseUnreadable(place, tablespaces);
+    await refuseUnreadable(place);
     if (settings['ssl'] !== 'on') await turnTlsOn(place);
     await queryApart(place, endSessions('false', END_WITHIN_MS));
     await openLogin(place, password);
@@ -128,7 +127,7 @@ export class Primary {
       identifier,
       limits: Object.fromEntries(Object.keys(LIMITS).map((name) => [name, Number(settings[name])])),
       syncsSlots: syncsSlots(place, facts),
-      tablespaces,
+      tablespaces: facts.tablespaces.filter((path) => path.startsWith('/')),
       databaseBytes: Number(await queryApart(place, size)),
     };
   }

@@ -62,36 +62,29 @@ merge() {
   elif [ -n "$replaces" ] || covers "$1" "$2"; then rm -rf "$2" && move "$1" "$2"
   else merge "$1" "$2.kept"; fi
 }`;
-/** Moves the arguments into $0. What an interrupted copy has brought may replace a file there, so it is synced first. */
+/** Moves the arguments into $0. A file from an interrupted copy may replace one there, so it is synced first. */
 const SET_ASIDE = `${MERGE}; replaces=; sync -f "\${1%/*}" || exit
 for path; do (merge "$path" "$0/\${path##*/}") || exit; done; sync -f "$0"`;
-/** From $0 into $1. An extension may keep data in a directory `pg_*`, so there the owner's files keep their names. */
+/** From $0 into $1. An extension may keep data in a directory `pg_*`, so the owner's files keep their names there. */
 const PUT_BACK = `${MERGE}; restore() {
   replaces=yes; case \${1##*/} in pg_log) ;; pg_*) ! is -d "$1" || replaces= ;; esac; merge "$1" "$2"
 }
 [ -z "$(ls -A "$0" 2> /dev/null)" ] || { each "$0" "$1" restore && sync -f "$0" "$1"; }`;
 
 /** An entry that vanishes during the search is not readable either. */
-const FIRST_UNREADABLE = `find -H "$@" '(' -type f ! -readable -o -type d ! '(' -readable -executable ')' ')' \\
-  -exec test -e {} ';' -print -quit`;
+const FIRST_UNREADABLE = `find "$0/" "$0"/pg_tblspc/*/PG_* \\
+  '(' -type f ! -readable -o -type d ! '(' -readable -executable ')' ')' -exec test -e {} ';' -print -quit`;
 
 /**
  * On the owner. A copy fails on such an entry, but only after it has destroyed the other leg.
  *
  * @throws HoldfastError REPLICA_STEP_FAILED
  */
-export async function refuseUnreadable({ site, setup }: LegPlace, tablespaces: readonly string[]) {
-  const { stdout } = await setup.ask(
-    'sh',
-    '-c',
-    FIRST_UNREADABLE,
-    'sh',
-    site.directory,
-    ...tablespaces,
-  );
+export async function refuseUnreadable({ site, setup }: LegPlace): Promise<void> {
+  const { stdout } = await setup.ask('sh', '-c', FIRST_UNREADABLE, site.directory);
   if (stdout === '') return;
   throw stepFailure(
-    `${site.account.name} cannot read ${stdout.trim()} on the owner, so a copy would fail; change its owner, or move it elsewhere`,
+    `${site.account.name} cannot read ${stdout.trim()} on the owner, so a copy would fail; chown or move it`,
   );
 }
 
