@@ -93,6 +93,10 @@ export class ReplicaRunner implements LocalReplica {
     return this.#state.running.work === null && server.kind !== 'standby' && !isNeeded;
   }
 
+  get hasLeg(): boolean {
+    return this.#standing().leg !== null;
+  }
+
   get hasStandby(): boolean {
     return this.port.look().kind === 'standby';
   }

@@ -17,6 +17,8 @@ import { FilesystemSpace } from '../filesystem/free-space.ts';
 
 /** What this node knows of one replicated database. Each null means that nothing is wrong. */
 export type LocalReplica = {
+  /** False before `mirror create`, when the directory need not exist yet. */
+  readonly hasLeg: boolean;
   readonly hasStandby: boolean;
   /** The other leg could take the group. */
   readonly hasSuccessor: boolean;
@@ -51,7 +53,8 @@ export function replicatedAgent(
   return {
     async preflight(definition, context) {
       const outcome = await check(definition, context);
-      const isLeg = outcome.status === 0 && legOf(definition, context).loss() === null;
+      const replica = legOf(definition, context);
+      const isLeg = outcome.status === 0 && replica.hasLeg && replica.loss() === null;
       const disk = isLeg ? await checkDisk(definition, context) : outcome;
       // Only a warning, because this leg may be the only current one.
       return DEGRADED.has(disk.status) ? { ...disk, status: 0 } : disk;
