@@ -137,7 +137,8 @@ and uid, and with the reason from --because.
 interrupted briefly. If you name no node, the cluster chooses one. The move is refused if no node
 can take the group. The command waits until the group is served there, and fails if it ends up on
 another node. \`holdfast group unmove\` clears the preference for that node early.
-If that node's leg of a mirror is catching up, the command first waits for the copy.
+If that node's leg of a mirror is catching up, the command first waits for the copy. It also waits
+while the standby of a replicated database has much WAL to replay.
 
   holdfast move ledger node2 --because 'new firmware on node1'`,
   standby: `A node in standby moves its groups to other nodes, unmounts its volumes, and takes no new groups.

@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { completionScript } from '../../src/cli/completion.ts';
 import { createProgram } from '../../src/cli/program.ts';
+import { PROBLEMS } from '../../src/lib/problems.ts';
 
 const never = () => Promise.reject(new Error('no command runs here'));
 
@@ -18,4 +19,11 @@ it('`disk attend` exists for `disk verify`, but is not offered', () => {
     expect(text).toContain('prepare');
     expect(text).not.toContain('attend');
   }
+});
+
+it('no remedy gives `logs` more than its one argument', () => {
+  const wrong = Object.entries(PROBLEMS).filter(([, { remedy }]) =>
+    /`holdfast logs \w+ \w/.test(remedy),
+  );
+  expect(wrong).toEqual([]);
 });

@@ -9,6 +9,7 @@ import { HoldfastError } from '../../lib/error.ts';
 import { lastOutputIn } from '../../lib/last-output.ts';
 import type { ClusterStatus, GroupStatus } from '../../operator/api/operator.ts';
 import { remediesIn } from '../../operator/explain/explanation.ts';
+import { remediesOfLegs } from '../../operator/explain/why-mirror.ts';
 import { type CommandContext, statusOf } from '../command.ts';
 import type { Lines } from '../render/terminal.ts';
 import { type Goal, isBusy, type Progress } from './goals.ts';
@@ -87,7 +88,8 @@ function causesOf({ groups }: ClusterStatus, open: readonly Progress[]) {
 }
 
 /** What the line `told` leaves out about the group: the rest of its last failure, and the remedies. */
-function furtherCauses({ group, failures, preflight }: GroupStatus, told: string): Lines {
+function furtherCauses(status: GroupStatus, told: string): Lines {
+  const { group, failures, preflight } = status;
   const refusals = preflight.filter(({ eligible }) => !eligible);
   const lacks = refusals.flatMap(({ node, code, detail }) =>
     detail === undefined || told.includes(detail)
@@ -99,6 +101,8 @@ function furtherCauses({ group, failures, preflight }: GroupStatus, told: string
     .filter(({ detail }) => detail === '' || !told.includes(lastOutputIn(detail) ?? detail))
     .map(({ node, code, detail }) => `its last failure, on ${node}: ${code} ${detail}`.trim());
   const codes = [...failures.slice(-1), ...refusals].map(({ code }) => code ?? '');
-  const remedies = remediesIn(codes).map((remedy) => remedy.replace(/\bGROUP\b/g, group));
+  const remedies = remediesIn(codes, remediesOfLegs([status])).map((remedy) =>
+    remedy.replace(/\bGROUP\b/g, group),
+  );
   return [...lacks, ...untold, ...remedies];
 }

@@ -1,9 +1,12 @@
-/** Orders a move. If the target's leg of a mirror is catching up, it waits for the copy and then orders again. */
+/** Orders a move. If the target's leg is catching up, or its standby lags, it waits for that and then orders again. */
 import { hasCode } from '../../lib/error.ts';
 import type { Answer, InputOf, MoveAnswer } from '../../operator/api/operator.ts';
+import { backlogText, STEADY_LAG } from '../../operator/explain/mirror-text.ts';
 import { type CommandContext, groupStatusOf } from '../command.ts';
 import { awaitResult, type WaitOptions } from './await-result.ts';
 import { legsLetMove, mayMoveAfterCopy } from './goals.ts';
+
+const LOOK_EVERY_MS = 200;
 
 /** @throws {HoldfastError} the refusal of the move, or an error of `awaitResult`; the group stays where it is then */
 export async function orderMove(
@@ -11,7 +14,8 @@ export async function orderMove(
   request: InputOf<'move'>,
   options: WaitOptions,
 ): Promise<Answer<MoveAnswer>> {
-  const order = () => context.client.call('move', request);
+  const endMs = context.clock.now() + options.timeout;
+  const order = () => orderAfterReplay(context, request, options.wait ? endMs : -Infinity);
   const { group, to = null } = request;
   try {
     return await order();
@@ -21,4 +25,30 @@ export async function orderMove(
   }
   await awaitResult(context, options, legsLetMove(group, to), 0);
   return await order();
+}
+
+/** The lag may grow again before the next order. After `endMs`, the refusal of the daemon stands. */
+async function orderAfterReplay(
+  context: CommandContext,
+  request: InputOf<'move'>,
+  endMs: number,
+): Promise<Answer<MoveAnswer>> {
+  const { client, clock } = context;
+  let told = '';
+  for (;;) {
+    try {
+      return await client.call('move', request);
+    } catch (error) {
+      if (!hasCode(error, 'REPLICA_LAGS') || clock.now() >= endMs) throw error;
+    }
+    // An order also checks the data of the primary, so it costs more than a status.
+    while (clock.now() < endMs) {
+      await clock.after(LOOK_EVERY_MS);
+      const { mirrors = [] } = await groupStatusOf(context, request.group);
+      const backlog = backlogText(mirrors, STEADY_LAG);
+      if (backlog === null) break;
+      if (backlog !== told) context.progress(`${request.group} has not moved yet: ${backlog}`);
+      told = backlog;
+    }
+  }
 }

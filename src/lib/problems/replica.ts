@@ -19,7 +19,7 @@ export const REPLICA = {
   REPLICA_STEP_FAILED: {
     cause: 'PostgreSQL has refused a step of the replication, which Holdfast repeats',
     remedy:
-      "read `holdfast logs GROUP RESOURCE` of the database on both nodes; open the database's port between them",
+      "read `holdfast logs GROUP --node NODE` for both nodes; open the database's port between them",
   },
   REPLICA_UNSUPPORTED: {
     cause: 'the version or the settings of this PostgreSQL allow no standby',
@@ -29,8 +29,13 @@ export const REPLICA = {
     cause: 'a copy needs a running primary, so the other leg stays behind',
     remedy: 'let the group run on the node with the current leg; the copy then begins by itself',
   },
+  REPLICA_LAGS: {
+    cause: 'clients would have to wait until the standby has replayed its WAL, so the group stays',
+    remedy:
+      "check the standby's load, or slow down bulk writes; `holdfast standby` of the owner moves the group anyway",
+  },
   PRIMARY_CRASHED: {
     cause: 'the database has crashed, and its standby serves sooner than a crash recovery would',
-    remedy: 'find the cause in `holdfast logs GROUP RESOURCE` on the node where it crashed',
+    remedy: 'find the cause in `holdfast logs GROUP --node NODE`, with the node where it crashed',
   },
 } as const satisfies ProblemTable;

@@ -47,7 +47,8 @@ export const SERVERS = {
   SERVICE_RUNNING: {
     cause: 'the service is running, and its data can be replaced only while it is stopped',
     remedy:
-      'check its `directory`; to replace the data, first run `holdfast maintenance --group GROUP --up-to FILESYSTEM`',
+      'check its `directory`; to replace the data, first run ' +
+      '`holdfast maintenance --group GROUP --up-to FILESYSTEM`, or `holdfast stop GROUP` if they are replicated',
   },
   SERVICE_SETUP_FAILED: {
     cause: 'a step that sets up or checks the service has failed',

@@ -9,7 +9,13 @@
  */
 
 import { inParentheses } from '../explain/entry.ts';
-import { causeText, isCatchingUp, lossOfSource, unequalLegs } from '../explain/mirror-text.ts';
+import {
+  catchUpText,
+  causeText,
+  isCatchingUp,
+  lossOfSource,
+  unequalLegs,
+} from '../explain/mirror-text.ts';
 import {
   moveOutlook,
   outageLine,
@@ -293,7 +299,7 @@ function redundancyAlerts({ group, served, mirrors = [] }: GroupStatus): Alert[]
     const legs = unequalLegs(mirror);
     if (legs === null && mirror.isReplicated) return served ? standbyAlerts(group, mirror) : [];
     if (legs === null) return clearTextAlerts(group, mirror);
-    const cause = mirror.problem ? causeText(mirror.problem) : `${legs.target.node} is catching up`;
+    const cause = mirror.problem ? causeText(mirror.problem) : catchUpText(mirror);
     const text = `redundancy lost: only ${legs.source.node} has a current leg of ${group}/${mirror.resource}: ${cause}`;
     const marks = isCatchingUp(mirror) && mirror.problem === undefined && { isPlanned: true };
     return about('group', group)(text, `why ${group}`).map((raised) => ({ ...raised, ...marks }));

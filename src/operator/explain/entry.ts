@@ -58,7 +58,7 @@ function replicatedText({ event, node, detail }: HistoryEntry): string | null {
     case 'mirror-created':
       return `a replicated database was created, with its first current leg on ${node}${more}`;
     case 'mirror-synced':
-      return `the standby of ${node} has caught up, and both legs are current${more}`;
+      return `the standby has caught up with the primary on ${node}, and both legs are current${more}`;
     case 'mirror-forgot':
       return `${node} has found an old image in its directory${more}`;
     case 'mirror-replaced':

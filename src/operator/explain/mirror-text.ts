@@ -2,6 +2,7 @@
 import { durationText } from '../../lib/duration.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { sizeText } from '../../lib/size.ts';
+import { NEAR_BYTES } from '../../replica/primary-rules.ts';
 import type { GroupStatus, MirrorStatus } from '../api/operator.ts';
 
 type Leg = MirrorStatus['legs'][number];
@@ -54,6 +55,32 @@ export function isCatchingUp({ state }: MirrorStatus): boolean {
   return state === 'pairing' || state === 'copying';
 }
 
+/** The owner of a replicated database has not promoted its server yet, and no copy can begin before that. */
+function awaitsPrimary({ isReplicated, state, legs }: MirrorStatus): boolean {
+  return isReplicated === true && state === 'pairing' && !legs.some(({ role }) => role);
+}
+
+/** Why the other leg is not current yet. */
+export function catchUpText(mirror: MirrorStatus): string {
+  const { source, target } = unequalLegs(mirror) ?? {};
+  return awaitsPrimary(mirror)
+    ? `${source?.node} replays its WAL before it serves, and then ${target?.node} catches up`
+    : `${target?.node} is catching up`;
+}
+
+/** A current standby that a move would promote too slowly. Null: there is none. */
+export function backlogText(
+  mirrors: readonly MirrorStatus[],
+  { lag }: Figures = EXACT,
+): string | null {
+  for (const { state, legs, lagBytes = 0 } of mirrors) {
+    const standby = legs.find(({ role }) => role === 'standby');
+    if (standby !== undefined && state === 'redundant' && lagBytes > NEAR_BYTES)
+      return `the standby on ${standby.node} has not replayed its WAL (${lag(lagBytes)})`;
+  }
+  return null;
+}
+
 /** Such as `node1 current, node2 incomplete; copying to node2: 42 %, 3 min 10 s left; over lan-a`. */
 export function mirrorText(mirror: MirrorStatus, figures: Figures = EXACT): string {
   if (mirror.state === 'not-created') return 'not created';
@@ -89,9 +116,9 @@ function repairText(mirror: MirrorStatus, { progress }: Figures): string | null 
     return `copying to ${target}: ${progress(copy)}${trouble}`;
   }
   if (problem !== undefined) return `no copy, because ${problemText(problem)}`;
-  return mirror.lagBytes === undefined
+  return mirror.lagBytes === undefined && !awaitsPrimary(mirror)
     ? `a copy to ${target} is about to begin`
-    : `${target} is catching up`;
+    : catchUpText(mirror);
 }
 
 /** Names the node, because either one may have the problem. It has no detail that could change. */

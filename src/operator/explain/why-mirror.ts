@@ -8,6 +8,8 @@ type Outage = { readonly answer: readonly string[]; readonly remedies: readonly 
 
 const MORE_SPACE =
   'free space on its file system, or enlarge that, on both nodes; never delete files of the database by hand';
+const AWAIT_REPLAY =
+  'wait: the new primary first replays the WAL that it has received, and the other leg catches up afterwards';
 /** The usual remedies of these codes are about block devices. */
 const OF_DIRECTORIES: Remedies = {
   FILESYSTEM_FILLING: MORE_SPACE,
@@ -23,7 +25,17 @@ const OF_DIRECTORIES: Remedies = {
 export function remediesOfLegs(groups: readonly GroupStatus[]): Remedies {
   const types = new Set(groups.flatMap(({ resources }) => resources.map(({ type }) => type)));
   const hasDevices = types.has('mirror') || types.has('filesystem');
-  return types.has('replicated') && !hasDevices ? OF_DIRECTORIES : {};
+  if (!types.has('replicated') || hasDevices) return {};
+  const stale = groups.filter(({ mirrors = [] }) => mirrors.some(unequalLegs));
+  const isReplaying = stale.length > 0 && stale.every(startsOnCurrentLeg);
+  return isReplaying ? { ...OF_DIRECTORIES, MIRROR_LEG_STALE: AWAIT_REPLAY } : OF_DIRECTORIES;
+}
+
+/** `mirror trust` would give up the commits on that leg for nothing. */
+function startsOnCurrentLeg({ owner, phase, served, mirrors = [] }: GroupStatus): boolean {
+  const sources = mirrors.flatMap((mirror) => unequalLegs(mirror)?.source ?? []);
+  const isStarting = !served && phase !== 'releasing';
+  return isStarting && sources.every(({ node, isNodeAlive }) => node === owner && isNodeAlive);
 }
 
 export function lagRemedies({ mirrors = [] }: GroupStatus): readonly string[] {

@@ -2,6 +2,7 @@
 import { dependentsOf } from '../../cluster/apply/edits.ts';
 import { servicesOf } from '../../cluster/data-past.ts';
 import { namesOf } from '../../cluster/dependencies.ts';
+import { isReplicated } from '../../cluster/mirror.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import type { GroupState } from '../../cluster/state.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
@@ -11,7 +12,9 @@ import { canRestart, canStart, canStop } from '../../planner/group-verbs.ts';
 import { withTiedGroups } from '../../planner/neighbours.ts';
 import { canMove } from '../../planner/planner.ts';
 import { maxPreflightAgeMs } from '../../planner/planner-input.ts';
-import { answer, type Operation, stateOf } from '../context.ts';
+import { answer, type Operation, stateOf, viewOf } from '../context.ts';
+import { backlogText } from '../explain/mirror-text.ts';
+import { mirrorStatuses, reportsByLeg } from '../status/mirror-status.ts';
 import { apply } from './apply.ts';
 import { setMode } from './modes.ts';
 import { holdersOfData, type NextStart, whyNoNextStart } from './next-start.ts';
@@ -35,6 +38,7 @@ export const move: Operation<'move'> = async (
   if (!may.ok && (may.error.code !== 'NODE_NOT_ELIGIBLE' || driver.raft.role === 'leader')) {
     throw refusal(may.error, about);
   }
+  refuseBacklog(runtime, group);
   const node = may.ok ? may.value : to;
   const { owner: from = null, epoch: expectedEpoch = 0 } = groupOf(state, group) ?? {};
   const release = { kind: 'release', group, expectedEpoch, reason: 'move', by } as const;
@@ -136,6 +140,17 @@ export const acceptData: Operation<'acceptData'> = (
     ...(collation !== undefined && { collationOf: collation }),
     by,
   });
+
+/** A promotion first replays all WAL, so the primary must keep serving until little is left. */
+function refuseBacklog(runtime: Runtime, group: string): void {
+  const state = stateOf(runtime);
+  const known = groupOf(state, group);
+  if (known?.phase !== 'serving' || !known.definition.resources.some(isReplicated)) return;
+  const view = viewOf(runtime);
+  const reports = reportsByLeg(view, runtime.mirrors.reports());
+  const detail = backlogText(mirrorStatuses({ state, view, reports }, known.definition));
+  if (detail !== null) throw new HoldfastError('REPLICA_LAGS', { group, detail });
+}
 
 async function requireNextStart(
   runtime: Runtime,

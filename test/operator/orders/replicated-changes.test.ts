@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';
 import type { GroupDefinition } from '../../../src/cluster/definition.ts';
 import type { ClusterState } from '../../../src/cluster/state.ts';
+import { PROBLEMS } from '../../../src/lib/problems.ts';
 import { refuseUnfitReplicated } from '../../../src/operator/orders/replicated-changes.ts';
 import { assign, group, resource } from '../../cluster/a-cluster.ts';
 import { filesystemOn, MirrorStage } from '../status/a-mirror.ts';
@@ -64,6 +65,7 @@ it.each([ON_DISK, replicatedGroup({ directory: '/srv/other' })])(
     const stage = await new ReplicaStage().pair();
     expect(applying(stage.state, define(replicatedGroup({ port: 5433 })))).not.toThrow();
     expect(applying(stage.state, define(wanted))).toThrow('SERVICE_RUNNING');
+    expect(PROBLEMS.SERVICE_RUNNING.remedy).toContain('`holdfast stop GROUP`');
     expect(applying(stage.stop().state, define(wanted))).not.toThrow();
   },
 );

@@ -1,5 +1,6 @@
 /** What operators see of a replicated database. */
 import { describe, expect, it } from 'vitest';
+import { move } from '../../../src/cli/groups/move.ts';
 import { renderGroupsAlone } from '../../../src/cli/render/status.ts';
 import { withStaleLegs } from '../../../src/cluster/apply/mirrors.ts';
 import { decodeState, encodeState } from '../../../src/cluster/codec.ts';
@@ -7,10 +8,11 @@ import { lineageOf, mirrorOf } from '../../../src/cluster/mirror.ts';
 import type { ClusterState } from '../../../src/cluster/state.ts';
 import { CopyDelay } from '../../../src/daemon/replica/io/replica-report.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
+import { HoldfastError } from '../../../src/lib/error.ts';
 import type { ClusterStatus } from '../../../src/operator/api/operator.ts';
 import { rebootWaitsFor } from '../../../src/operator/api/reboot-wait.ts';
 import { entryText, estimateText } from '../../../src/operator/explain/entry.ts';
-import { mirrorText, STEADY_LAG } from '../../../src/operator/explain/mirror-text.ts';
+import { backlogText, mirrorText, STEADY_LAG } from '../../../src/operator/explain/mirror-text.ts';
 import { whyGroup, whyNode } from '../../../src/operator/explain/why.ts';
 import { createMetrics } from '../../../src/operator/metrics/metrics.ts';
 import { AlertWatch, LOOK_EVERY_MS } from '../../../src/operator/notify/alert-watch.ts';
@@ -125,6 +127,86 @@ describe('status', () => {
 
   it('lets no reboot of the other node wait for a copy that cannot begin', () => {
     expect(rebootWaitsFor(unowned, STOPPED, 'n2')).toBeNull();
+  });
+});
+
+describe('a slow promotion', () => {
+  const state = applyAll(paired, stoppedN1, assign('web', 1, 'n2'), {
+    kind: 'mirror-alone',
+    ...DATA,
+    node: 'n2',
+    expectedEpoch: 2,
+    forgetsMark: false,
+    detail: 'a takeover',
+  });
+  const candidates = [{ node: 'n1', code: 'MIRROR_LEG_STALE', why: 'its leg is stale' }];
+  const promoting = { served: false, owner: 'n2', phase: 'taking-over', candidates } as const;
+  const status = statusOf(state, {}, { ...promoting, why: 'n2 is taking the group over' });
+  const REPLAYS = 'n2 replays its WAL before it serves, and then n1 catches up';
+
+  it('is named in the legs, and in a planned alert', () => {
+    expect(mirrorText(legsOf(status))).toBe(`n1 stale, n2 current; ${REPLAYS}`);
+    expect(alertsOf(status).at(-1)).toMatchObject({
+      text: expect.stringContaining(REPLAYS),
+      isPlanned: true,
+    });
+  });
+
+  it('is no reason for mirror trust, unless that node dies', () => {
+    expect(whyGroup(status, state.history, 'web')?.remedies).toEqual([
+      expect.stringMatching(/^MIRROR_LEG_STALE: wait: the new primary first replays [^`]*$/),
+    ]);
+    const lost = statusOf(state, { n2: dead() }, promoting);
+    expect(whyGroup(lost, state.history, 'web')?.remedies.join()).toContain('mirror trust');
+  });
+});
+
+describe('move', () => {
+  const BEHIND = withLag(30 * MIB, 0);
+  const options = { wait: true, timeout: 60_000, for: 0 };
+
+  /** The standby is behind until `nearMs`, and once more for the first order after that. */
+  function cluster(nearMs: number) {
+    let refusalsLeft = 1;
+    let isOrdered = false;
+    return aContext((name, nowMs) => {
+      const status = nowMs < nearMs ? BEHIND : PAIRED;
+      if (name === 'groups') return status.groups;
+      if (name !== 'move') return isOrdered ? statusOf(paired, {}, { owner: 'n2' }) : status;
+      if (status === BEHIND || refusalsLeft-- > 0) throw new HoldfastError('REPLICA_LAGS');
+      isOrdered = true;
+      return { group: 'web', from: 'n1', to: 'n2' };
+    });
+  }
+
+  it('minds only a large lag of a current standby', () => {
+    const statuses = [BEHIND, withLag(16 * MIB, 0), CATCHING_UP, ALONE];
+    expect(statuses.map((status) => backlogText([legsOf(status)]))).toEqual([
+      'the standby on n2 has not replayed its WAL (lag 30.0 MiB)',
+      null,
+      null,
+      null,
+    ]);
+  });
+
+  it('waits for the replay', async () => {
+    const { context, printed, progress } = cluster(40_000);
+    await move(context, 'web', 'n2', options);
+    expect([progress, printed]).toEqual([
+      ['web has not moved yet: the standby on n2 has not replayed its WAL (lag under 32 MiB)'],
+      ['web is served on n2'],
+    ]);
+  });
+
+  it.each([
+    [true, options.timeout],
+    [false, 0],
+  ])('is refused if the lag stays (wait: %s)', async (wait, waitedMs) => {
+    const { context } = cluster(Infinity);
+    await expect(move(context, 'web', 'n2', { ...options, wait })).rejects.toMatchObject({
+      code: 'REPLICA_LAGS',
+    });
+    expect(context.clock.now()).toBe(waitedMs);
   });
 });
 
@@ -268,7 +350,7 @@ describe('why and the history', () => {
     expect(read.ok && read.value.history.slice(-3).map(entryText)).toEqual([
       'n1 checked its leg of data',
       'served by n1',
-      'the standby of n1 has caught up, and both legs are current (data, with n2)',
+      'the standby has caught up with the primary on n1, and both legs are current (data, with n2)',
     ]);
   });
 });

@@ -2,6 +2,7 @@
 
 import { dirname } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
+import { NEAR_BYTES } from '../../../replica/primary-rules.ts';
 import { linesOfPidFile } from '../../programs/application/pid-file.ts';
 import { compareVersions } from '../installation.ts';
 import type { Service, Site } from '../port.ts';
@@ -34,6 +35,9 @@ const PENDING_LOG = `select pg_wal_lsn_diff(pg_current_wal_lsn(), redo_lsn)
 /** A failover replays only what the standby has not replayed yet. */
 const PENDING_ON_STANDBY = `select coalesce((select pg_wal_lsn_diff(pg_current_wal_lsn(), replay_lsn)
   from pg_stat_replication where usename = '${ROLE}' and sync_state = 'sync'), (${PENDING_LOG}))`;
+/** It has a row, after a pause, only while the standby has much to replay. */
+const PAUSE_IF_BEHIND = `select true, pg_sleep(0.2) from pg_stat_replication
+  where usename = '${ROLE}' and sync_state = 'sync' and pg_current_wal_flush_lsn() - replay_lsn > ${NEAR_BYTES}`;
 /** A line that only cannot match, such as hostssl without TLS, also has an error. But it keeps its type. */
 const FAULTY_LOGIN = `select format('pg_hba.conf, line %s: %s', line_number, error) from pg_hba_file_rules
   where type is null`;
@@ -168,12 +172,20 @@ export const service: Service = {
   warmCache,
   reload: async () => 'SIGHUP',
   pendingLogQuery: async (site) => psql(site, site.copied ? PENDING_ON_STANDBY : PENDING_LOG),
-  flush: (site, setup) => setup.run(...psql(site, 'checkpoint')),
+  flush,
 
   openLeg: (tools) => new PostgresqlLeg(tools),
   readiness,
   probe,
 };
+
+/** A promotion first replays all WAL, so the primary serves until little is left. The owner limits that time. */
+async function flush(site: Site, setup: Setup): Promise<void> {
+  if (!site.copied) return await setup.run(...psql(site, 'checkpoint'));
+  // One session asks both, so a standby that is near costs no time.
+  let answer = await setup.output(...psql(site, 'checkpoint'), '-q', '-c', PAUSE_IF_BEHIND);
+  while (answer !== '') answer = await setup.output(...psql(site, PAUSE_IF_BEHIND));
+}
 
 /**
  * The files of such a copy are from different moments, and PostgreSQL may serve them without a complaint. The second
