@@ -16,6 +16,7 @@ it.each([
   const replica: LocalReplica = {
     hasLeg,
     hasStandby: false,
+    hasSuccessor: false,
     checkLeg: async () => null,
     loss: () => null,
     measure: () => Promise.reject(new HoldfastError('SERVICE_SETUP_FAILED', { detail: 'ENOENT' })),
