@@ -84,8 +84,8 @@ export const goAlone: GroupRule<'mirror-alone'> = (state, group, command) => {
 };
 
 /**
- * An operator has stopped the group that `node` has served, and may now change a database's files there. A standby would
- * not get such a change, so it must not take over.
+ * An operator has stopped the group that `node` has served, and may now change a database's files there. A standby
+ * would not get such a change, so it must not take over.
  */
 export function withoutStandbys(
   state: ClusterState,

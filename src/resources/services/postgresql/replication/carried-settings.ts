@@ -8,7 +8,7 @@
 import { hash } from 'node:crypto';
 import { dirname, relative, resolve } from 'node:path';
 import { isEqual } from '../../../../lib/equal.ts';
-import { stat } from '../../../../linux/files.ts';
+import { readdir, stat } from '../../../../linux/files.ts';
 import { exposedPart } from '../../../../linux/host/trusted-path.ts';
 import { isWithin } from '../../../../linux/mounts.ts';
 import { MOST_SETTINGS_BYTES, type Settings } from '../../../../replica/exchange.ts';
@@ -156,6 +156,13 @@ async function isUnchanged({ watched, fingerprint }: Reading): Promise<boolean> 
 }
 
 async function fingerprintOf(paths: readonly string[]): Promise<string> {
-  const found = await Promise.all(paths.map((path) => stat(path).catch(() => null)));
-  return found.map((file) => `${file?.ino} ${file?.size} ${file?.ctimeMs}`).join();
+  return JSON.stringify(await Promise.all(paths.map((path) => stateOf(path).catch(() => null))));
+}
+
+/** A stop removes the lock file. That must not count as a change, because clients wait for the update that follows. */
+async function stateOf(path: string): Promise<readonly (string | number)[]> {
+  const file = await stat(path);
+  if (!file.isDirectory()) return [file.ino, file.size, file.ctimeMs];
+  const names = (await readdir(path)).filter((name) => name !== 'postmaster.pid');
+  return [file.mode, file.uid, ...names.toSorted()];
 }
