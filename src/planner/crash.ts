@@ -6,7 +6,7 @@ import { policyOf } from '../cluster/policy.ts';
 import { inMaintenance } from '../cluster/queries.ts';
 import { waitForNeededGroups } from './constraints.ts';
 import { followersOf } from './neighbours.ts';
-import { type Candidate, type PlacementQuestion, ranking } from './placement.ts';
+import { type PlacementQuestion, ranking } from './placement.ts';
 
 export function failsOverAfterCrash(question: PlacementQuestion): boolean {
   const { state, group } = question;
@@ -14,21 +14,18 @@ export function failsOverAfterCrash(question: PlacementQuestion): boolean {
   const policy = policyOf(definition);
   // The failure would lengthen a backoff, or use up a failover that a later fault may need.
   if (failures.length > 0 || policy.failovers.count !== null) return false;
-  if (waitForNeededGroups(state, group) !== null) return false;
   // Other groups would hold it back, or would have to move too.
   if (policy.with.length > 0 || followersOf(state, definition.group).length > 0) return false;
-  return successors(question).some(({ quarantined }) => !quarantined);
+  return hasSuccessor(question);
 }
 
-/** Whether the other leg can take the group, perhaps after a pause. */
+/** Whether the other leg would get the group after one more failure, perhaps after a pause. */
 export function hasSuccessor(question: PlacementQuestion): boolean {
-  return successors(question).length > 0;
-}
-
-function successors(question: PlacementQuestion): readonly Candidate[] {
   const { state, group } = question;
-  if (inMaintenance(state, group)) return [];
-  return ranking({ ...question, isPlanned: true }).filter(
-    ({ node, eligible }) => eligible && node !== group.owner,
+  const { count } = policyOf(group.definition).failovers;
+  if (count !== null && group.failures.length + 1 >= count) return false;
+  if (inMaintenance(state, group) || waitForNeededGroups(state, group) !== null) return false;
+  return ranking({ ...question, isPlanned: true }).some(
+    ({ node, eligible, quarantined }) => eligible && !quarantined && node !== group.owner,
   );
 }

@@ -47,6 +47,8 @@ export type Settings = z.infer<typeof settingsSchema>;
 export const invitationSchema = z.object({
   password: z.string().regex(/^[\da-f]{64}$/),
   identifier: name,
+  /** An entry among the owner's data that its server cannot read. Only a leg that needs no copy can follow then. */
+  unreadable: text.optional(),
   /** The settings that a standby must have at least as high as its primary. */
   limits: table(counter),
   /** The owner has logical slots that can follow a failover. */

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { DEFAULT_POLICY, type GroupPolicy } from '../../src/cluster/policy.ts';
 import type { ClusterState, GroupState } from '../../src/cluster/state.ts';
-import { failsOverAfterCrash } from '../../src/planner/crash.ts';
+import { failsOverAfterCrash, hasSuccessor } from '../../src/planner/crash.ts';
 import {
   applyAll,
   assign,
@@ -69,6 +69,15 @@ describe('an owner whose primary has crashed', () => {
   ])('restarts it in place if %s', (_, state, n2) => {
     expect(failsOver(state, n2)).toBe(false);
   });
+});
+
+it('an owner with a full disk has a successor only if a failover is left', () => {
+  const withFailovers = (count: number) => {
+    const state = withPolicies({ failovers: { count, windowMs: 60_000 } });
+    const view = new Leader(state, { n1: alive(), n2: ELIGIBLE }).view();
+    return hasSuccessor({ state, view, group: group(state), maxPreflightAgeMs: 1_000 });
+  };
+  expect([withFailovers(1), withFailovers(2)]).toEqual([false, true]);
 });
 
 describe('after the crash of a primary, the leader', () => {

@@ -84,13 +84,13 @@ export const goAlone: GroupRule<'mirror-alone'> = (state, group, command) => {
 };
 
 /**
- * An operator has stopped the group that `node` has served, and may now change a database's files there. A standby
- * would not get such a change, so it must not take over.
+ * An operator has stopped the databases on these resources, and may now change their files on `node`. A standby would
+ * not get such a change, so it must not take over.
  */
 export function withoutStandbys(
   state: ClusterState,
-  { definition: { group, resources } }: GroupState,
-  node: NodeId,
+  { group, node }: Pick<CommandOf<'stopped'>, 'group' | 'node'>,
+  resources: GroupState['definition']['resources'],
 ): ClusterState {
   const changed = resources.filter(isReplicated).flatMap(({ name: resource }) => {
     const mirror = mirrorOf(state, { group, resource });

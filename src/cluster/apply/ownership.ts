@@ -14,22 +14,15 @@ import { withServedData } from '../data-past.ts';
 import { namesOf } from '../dependencies.ts';
 import { clashFor } from '../initiators.ts';
 import { withIssuedKey } from '../issued-keys.ts';
-import { isReplicated, mirrorObjection } from '../mirror.ts';
+import { databaseOn, isReplicated, mirrorObjection } from '../mirror.ts';
 import { withServedAddresses } from '../new-addresses.ts';
 import { hasPowerFence, powerDutyOf, powerTargets } from '../power-duty.ts';
 import { afterCleanStop, inNextEpoch } from '../predecessor.ts';
-import {
-  homeOf,
-  inMaintenance,
-  isInUse,
-  lookup,
-  memberOf,
-  modeOf,
-  unfinishedEpoch,
-} from '../queries.ts';
+import { homeOf, inMaintenance, isInUse, lookup, memberOf, unfinishedEpoch } from '../queries.ts';
 import { rolledBack } from '../rollback.ts';
 import { type ClusterState, FAILURE_LIMIT, type GroupState, LOSS_LIMIT } from '../state.ts';
 import { hashOfSecret } from '../teardown-hash.ts';
+import { definitionUpTo } from '../up-to.ts';
 import { missingVolume } from '../volume-queries.ts';
 import { withRenewedImages } from './images.ts';
 import { withoutStandbys } from './mirrors.ts';
@@ -182,7 +175,12 @@ export const serving: GroupRule<'serving'> = (state, group, command) => {
     ...(upTo === undefined && { servedEpoch: epoch, failedStarts: {} }),
   };
   const line = { event: 'serving', node, from, reason, timings } as const;
-  return acceptGroup(state, served, { ...line, ...(upTo !== undefined && { upTo }) });
+  const { resources } = definitionUpTo(group.definition, upTo);
+  const idle = resources.filter((each) => isReplicated(each) && !databaseOn(each, resources));
+  return acceptGroup(withoutStandbys(state, command, idle), served, {
+    ...line,
+    ...(upTo !== undefined && { upTo }),
+  });
 };
 
 /** `any phase -> unowned`. The owner gives the epoch back, but the epoch stays unfinished until `stopped`. */
@@ -220,9 +218,11 @@ export const stopped: GroupRule<'stopped'> = (state, group, command) => {
   const left = clean ? afterCleanStop(group, epoch) : group;
   const ended = { ...(epoch === group.epoch ? disowned(left) : left), unfinished, powerDuties };
   const detail = `${clean ? 'in order' : 'by force'}, says the ${proof}`;
-  const hasServed = epoch === group.epoch && epoch === group.servedEpoch;
-  const isStopped = hasServed && modeOf(state, group) === 'standby';
-  const after = isStopped ? withoutStandbys(state, group, node) : state;
+  const hasFailed = group.failures.some((failure) => failure.epoch === epoch);
+  const hasServed = epoch === group.epoch && epoch === group.servedEpoch && !hasFailed;
+  // After a stop of the whole cluster, either node must be able to start the group.
+  const idle = hasServed && group.mode === 'standby' ? group.definition.resources : [];
+  const after = withoutStandbys(state, command, idle);
   return acceptGroup(after, ended, { event: 'stopped', epoch, node, clean, detail });
 };
 

@@ -8,6 +8,7 @@ import {
   mirrorOf,
   whyLegIsNeeded,
 } from '../../../src/cluster/mirror.ts';
+import type { GroupState } from '../../../src/cluster/state.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { ReplicaStage, replicatedGroup } from '../../operator/orders/a-replicated-database.ts';
 import { mirrorResource, SHOP } from '../../operator/status/a-mirror.ts';
@@ -61,15 +62,28 @@ it("an operator's stop leaves only the leg current whose files the operator may 
   const { epoch } = group(stage.state, 'shop');
   const stopped = { ...stoppedN1, group: 'shop', expectedEpoch: epoch };
   const stop = mode({ kind: 'group', group: 'shop' }, 'standby');
-  const legsAfter = (servedEpoch: number, ...commands: readonly Command[]) => {
-    const shop = { ...group(stage.state, 'shop'), servedEpoch };
+  const legsAfter = (change: Partial<GroupState>, ...commands: readonly Command[]) => {
+    const shop = { ...group(stage.state, 'shop'), ...change };
     const state = applyAll({ ...stage.state, groups: { shop } }, ...commands);
     return currentLegs(assertDefined(mirrorOf(state, SHOP), 'the record'));
   };
-  expect(legsAfter(epoch, stop, stopped)).toEqual(['n1']);
-  expect(legsAfter(epoch, stopped)).toEqual(['n1', 'n2']);
+  const served = { servedEpoch: epoch };
+  const failures = [{ epoch, node: 'n1', code: 'DISK_SLOW', detail: '' }];
+  expect(legsAfter(served, stop, stopped)).toEqual(['n1']);
+  expect(legsAfter(served, stopped)).toEqual(['n1', 'n2']);
+  expect(legsAfter(served, mode({ kind: 'cluster' }, 'standby'), stopped)).toEqual(['n1', 'n2']);
+  expect(legsAfter({ ...served, failures }, stop, stopped)).toEqual(['n1', 'n2']);
   // The start on this node may have been refused for its data.
-  expect(legsAfter(epoch - 1, stop, stopped)).toEqual(['n1', 'n2']);
+  expect(legsAfter({}, stop, stopped)).toEqual(['n1', 'n2']);
+  const serves: Command = {
+    kind: 'serving',
+    group: 'shop',
+    expectedEpoch: epoch,
+    node: 'n1',
+    timings: [],
+  };
+  expect(legsAfter({ epochUpTo: SHOP.resource }, serves)).toEqual(['n1']);
+  expect(legsAfter({}, serves)).toEqual(['n1', 'n2']);
 });
 
 it('its record makes no mirror of the same name eligible', async () => {

@@ -9,6 +9,7 @@
  */
 import type { ResourceDefinition } from '../../../cluster/definition.ts';
 import { withNeeds } from '../../../cluster/dependencies.ts';
+import { HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import { type ActionContext, OK, type Outcome } from '../../../resources/agent.ts';
 import { classOf } from '../../../resources/manifests.ts';
@@ -62,7 +63,7 @@ export function blamedOn<T extends Failure>(full: Failure | null, failure: T): T
   return { ...failure, code: full.code, detail: `${failure.detail}; ${full.detail}` };
 }
 
-/** Moves the action's deadline while it waits. Rejects when the context's signal aborts. */
+/** Moves the action's deadline while it waits. Rejects when the context's signal aborts, or to fail over. */
 export async function waitForFreeSpace(
   ports: FreeSpacePorts,
   definition: ResourceDefinition,
@@ -72,7 +73,9 @@ export async function waitForFreeSpace(
   for (;;) {
     const full = await whatIsFull(ports, definition, context);
     context.signal.throwIfAborted();
-    if (full?.code !== FULL) return;
+    if (full === null) return;
+    // A start on the full disk would give the standby up.
+    if (full.code === FAILS_OVER) throw new HoldfastError(FAILS_OVER, { detail: full.detail });
     context.progress?.({ withinMs, detail: `waits, because ${full.detail}` });
     await ports.clock.after(ASK_EVERY_MS, context.signal);
   }

@@ -46,13 +46,13 @@ it('a replicated database on a full disk waits only until its standby can take o
   const codeOfExit = async () =>
     blamedOn(await whatIsFull(ports, database, context), { code: 'APPLICATION_EXITED', detail: '' })
       .code;
-  let hasEnded = false;
-  void waitForFreeSpace(ports, database, context).then(() => {
-    hasEnded = true;
+  let end: unknown = null;
+  waitForFreeSpace(ports, database, context).catch((error: unknown) => {
+    end = error;
   });
   await clock.advance(10_000);
-  expect([await codeOfExit(), hasEnded]).toEqual(['FILESYSTEM_FULL', false]);
+  expect([await codeOfExit(), end]).toEqual(['FILESYSTEM_FULL', null]);
   leg.hasSuccessor = true;
   await clock.advance(2_000);
-  expect([await codeOfExit(), hasEnded]).toEqual(['PRIMARY_CRASHED', true]);
+  expect([await codeOfExit(), end]).toMatchObject(['PRIMARY_CRASHED', { code: 'PRIMARY_CRASHED' }]);
 });

@@ -70,7 +70,11 @@ export async function copyData(copy: Copy): Promise<CopyKind> {
   let kind = kindOfCopy(reading, copy);
   for (const path of invitation.tablespaces) await prepareTablespace(place, path, reading.holds);
   if (kind !== 'none') {
-    // If this refuses, the leg stays whole.
+    // If these refuse, the leg stays whole.
+    if (invitation.unreadable !== undefined)
+      throw stepFailure(
+        `${place.site.account.name} cannot read ${invitation.unreadable} on the owner, so a copy would fail; chown or move it`,
+      );
     await prepareSetAside(copy);
     await setCopying(place, true);
   }

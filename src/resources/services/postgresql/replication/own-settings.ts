@@ -41,10 +41,11 @@ const fileOf = ({ run }: Site): string => `${run}+conf`;
 
 const optionOf = (site: Site): string => `--config-file=${fileOf(site)}`;
 
-/** A server that has ended has no command line. */
+/** A server that has ended has no command line. The one that Holdfast runs for a check changes no row. */
 export async function lacksOwnSettings(site: Site, { pid }: ProcessMark): Promise<boolean> {
   const command = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '');
-  return command !== '' && !command.split('\0').includes(optionOf(site));
+  const isCheck = command.startsWith(`${site.run}+bin/postgres\0--single\0`);
+  return command !== '' && !isCheck && !command.split('\0').includes(optionOf(site));
 }
 
 /** pg_rewind needs the hints, unless the data have checksums. */

@@ -18,7 +18,7 @@ import { ROLE, standbyName, stepFailure, unsupported } from './names.ts';
 import { commentOut, removeOverrides, valuesOfPrimary, writeOwnSettings } from './own-settings.ts';
 import { queryApart, type Session } from './session.ts';
 import { CREATE_SLOT } from './slot.ts';
-import { refuseUnreadable } from './user-files.ts';
+import { firstUnreadable } from './user-files.ts';
 
 /** A standby that has not got its first WAL yet has no position. */
 const SAMPLE = `select json_build_object(
@@ -111,7 +111,7 @@ export class Primary {
     const facts = await this.facts(place);
     const { identifier, settings } = facts;
     refuseUnfit(place, facts);
-    await refuseUnreadable(place);
+    const unreadable = await firstUnreadable(place);
     if (settings['ssl'] !== 'on') await turnTlsOn(place);
     await queryApart(place, endSessions('false', END_WITHIN_MS));
     await openLogin(place, password);
@@ -124,6 +124,7 @@ export class Primary {
     return {
       password,
       failoverSlots: slots.match(/\w+/g) ?? [],
+      ...(unreadable !== '' && { unreadable }),
       identifier,
       limits: Object.fromEntries(Object.keys(LIMITS).map((name) => [name, Number(settings[name])])),
       syncsSlots: syncsSlots(place, facts),

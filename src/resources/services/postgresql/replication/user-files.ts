@@ -75,17 +75,9 @@ const PUT_BACK = `${MERGE}; restore() {
 const FIRST_UNREADABLE = `find "$0/" "$0"/pg_tblspc/*/PG_* \\
   '(' -type f ! -readable -o -type d ! '(' -readable -executable ')' ')' -exec test -e {} ';' -print -quit`;
 
-/**
- * On the owner. A copy fails on such an entry, but only after it has destroyed the other leg.
- *
- * @throws HoldfastError REPLICA_STEP_FAILED
- */
-export async function refuseUnreadable({ site, setup }: LegPlace): Promise<void> {
-  const { stdout } = await setup.ask('sh', '-c', FIRST_UNREADABLE, site.directory);
-  if (stdout === '') return;
-  throw stepFailure(
-    `${site.account.name} cannot read ${stdout.trim()} on the owner, so a copy would fail; chown or move it`,
-  );
+/** On the owner. A copy fails on such an entry, but only after it has destroyed the other leg. Empty: there is none. */
+export async function firstUnreadable({ site, setup }: LegPlace): Promise<string> {
+  return (await setup.ask('sh', '-c', FIRST_UNREADABLE, site.directory)).stdout.trim();
 }
 
 export const shelterOf = ({ site }: LegPlace): string => `${site.directory}.holdfast-kept`;
