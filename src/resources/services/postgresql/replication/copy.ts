@@ -71,9 +71,10 @@ export async function copyData(copy: Copy): Promise<CopyKind> {
   for (const path of invitation.tablespaces) await prepareTablespace(place, path, reading.holds);
   if (kind !== 'none') {
     // If these refuse, the leg stays whole.
-    if (invitation.unreadable !== undefined)
+    const { unreadable } = invitation;
+    if (unreadable !== undefined)
       throw stepFailure(
-        `${place.site.account.name} cannot read ${invitation.unreadable} on the owner, so a copy would fail; chown or move it`,
+        `${place.site.account.name} cannot read ${unreadable} on the owner, so a copy would fail; chown or move it`,
       );
     await prepareSetAside(copy);
     await setCopying(place, true);
