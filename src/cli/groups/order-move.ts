@@ -1,7 +1,8 @@
 /** Orders a move. If the target's leg is catching up, or its standby lags, it waits for that and then orders again. */
 import { hasCode } from '../../lib/error.ts';
 import type { Answer, InputOf, MoveAnswer } from '../../operator/api/operator.ts';
-import { backlogText, STEADY_LAG } from '../../operator/explain/mirror-text.ts';
+import { backlogText } from '../../operator/explain/backlog-text.ts';
+import { STEADY_LAG } from '../../operator/explain/mirror-text.ts';
 import { type CommandContext, groupStatusOf } from '../command.ts';
 import { awaitResult, type WaitOptions } from './await-result.ts';
 import { legsLetMove, mayMoveAfterCopy } from './goals.ts';

@@ -2,19 +2,18 @@
 import { durationText } from '../../lib/duration.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { sizeText } from '../../lib/size.ts';
-import { NEAR_BYTES } from '../../replica/primary-rules.ts';
 import type { GroupStatus, MirrorStatus } from '../api/operator.ts';
 
 type Leg = MirrorStatus['legs'][number];
 type Problem = NonNullable<MirrorStatus['problem']>;
 type Copy = NonNullable<MirrorStatus['copy']>;
 /** How exactly a text gives the figures that change all the time. */
-type Figures = {
+export type Figures = {
   readonly progress: (copy: Copy) => string;
   readonly lag: (bytes: number) => string;
 };
 
-const EXACT: Figures = { progress: exactProgress, lag: exactLag };
+export const EXACT: Figures = { progress: exactProgress, lag: exactLag };
 const ROUGH: Figures = { progress: roughProgress, lag: roughLag };
 /** For a page that stays open. The lag of a healthy standby never changes its text. */
 export const STEADY_LAG: Figures = { progress: exactProgress, lag: roughLag };
@@ -66,19 +65,6 @@ export function catchUpText(mirror: MirrorStatus): string {
   return awaitsPrimary(mirror)
     ? `${source?.node} replays its WAL before it serves, and then ${target?.node} catches up`
     : `${target?.node} is catching up`;
-}
-
-/** A current standby that a move would promote too slowly. Null: there is none. */
-export function backlogText(
-  mirrors: readonly MirrorStatus[],
-  { lag }: Figures = EXACT,
-): string | null {
-  for (const { state, legs, lagBytes = 0 } of mirrors) {
-    const standby = legs.find(({ role }) => role === 'standby');
-    if (standby !== undefined && state === 'redundant' && lagBytes > NEAR_BYTES)
-      return `the standby on ${standby.node} has not replayed its WAL (${lag(lagBytes)})`;
-  }
-  return null;
 }
 
 /** Such as `node1 current, node2 incomplete; copying to node2: 42 %, 3 min 10 s left; over lan-a`. */

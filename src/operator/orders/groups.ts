@@ -13,7 +13,7 @@ import { withTiedGroups } from '../../planner/neighbours.ts';
 import { canMove } from '../../planner/planner.ts';
 import { maxPreflightAgeMs } from '../../planner/planner-input.ts';
 import { answer, type Operation, stateOf, viewOf } from '../context.ts';
-import { backlogText } from '../explain/mirror-text.ts';
+import { backlogText } from '../explain/backlog-text.ts';
 import { mirrorStatuses, reportsByLeg } from '../status/mirror-status.ts';
 import { apply } from './apply.ts';
 import { setMode } from './modes.ts';
