@@ -7,7 +7,6 @@ import { durationText } from '../../../src/lib/duration.ts';
 type Result = {
   peer: string;
   tuning: string;
-  maxWalSize: string;
   outageMs: { p50: number };
   /** Of each run. */
   transactionsPerSecond: readonly number[];
@@ -15,16 +14,29 @@ type Result = {
   lost: readonly number[];
 };
 
+type Section = {
+  readonly tuning: string;
+  readonly heading: string;
+  readonly peers: readonly (keyof typeof PEERS)[];
+};
+
 export const CHART = new URL('../../../docs/images/outage.svg', import.meta.url);
 const RESULTS = new URL('../../../benchmarks/results/peers-native.json', import.meta.url);
 
 const PEERS = { holdfast: 'Holdfast', pacemaker: 'Pacemaker', patroni: 'Patroni' };
-/** The heading of each tuning. All bars under one heading have the same settings. */
-const HEADINGS: Readonly<Record<string, (maxWalSize: string) => string>> = {
-  postgresql: () => 'The defaults of PostgreSQL and of each cluster manager',
-  'postgresql-tuned': (maxWalSize) =>
-    `max_wal_size = ${maxWalSize} on every side, and the shortest safe timeouts of each`,
-};
+/** All bars under one heading have the same settings of PostgreSQL. */
+const SECTIONS: readonly Section[] = [
+  {
+    tuning: 'postgresql-sync',
+    heading: 'With a synchronous standby; the peers have their shortest safe timeouts',
+    peers: ['holdfast', 'pacemaker', 'patroni'],
+  },
+  {
+    tuning: 'postgresql',
+    heading: 'On a shared disk, with the defaults of each cluster manager',
+    peers: ['holdfast', 'pacemaker'],
+  },
+];
 
 const WIDTH = 760;
 const ROW = 24;
@@ -46,7 +58,7 @@ function savedOutageMs(peer: string, tuning: string): number {
 export function savedFigures() {
   return {
     untuned: durationText(savedOutageMs('holdfast', 'postgresql')),
-    loaded: durationText(savedOutageMs('holdfast', 'postgresql-tuned')),
+    standby: durationText(savedOutageMs('holdfast', 'postgresql-sync')),
   };
 }
 
@@ -59,23 +71,22 @@ function captionOf({ outageMs, transactionsPerSecond, lost }: Result): string {
 
 /** All bars have one linear scale. The background is opaque, so the chart is also readable on a dark page. */
 export function outageChart(): string {
-  const outagesOf = (tuning: string) =>
-    Object.keys(PEERS).map((peer) => savedOutageMs(peer, tuning));
-  const longestMs = Math.max(...Object.keys(HEADINGS).flatMap(outagesOf));
+  const outagesOf = ({ tuning, peers }: Section) =>
+    peers.map((peer) => savedOutageMs(peer, tuning));
+  const longestMs = Math.max(...SECTIONS.flatMap(outagesOf));
   const title = 'How long a loaded PostgreSQL takes no writes after its node loses power';
   const elements = [`<text x="16" y="28" font-size="16" font-weight="bold">${title}</text>`];
   let y = 28;
-  for (const [tuning, headingOf] of Object.entries(HEADINGS)) {
+  for (const { tuning, heading, peers } of SECTIONS) {
     y += ROW + 10;
-    const heading = headingOf(savedResult('holdfast', tuning).maxWalSize);
     elements.push(`<text x="16" y="${y}" fill="#59636e">${heading}</text>`);
-    for (const [peer, label] of Object.entries(PEERS)) {
+    for (const peer of peers) {
       y += ROW;
       const result = savedResult(peer, tuning);
       const width = Math.round((BARS_WIDTH * result.outageMs.p50) / longestMs);
       const [fill, weight] = peer === 'holdfast' ? ['#2760a8', 'bold'] : ['#aab2bc', 'normal'];
       elements.push(
-        `<text x="${BARS_X - 10}" y="${y}" text-anchor="end" font-weight="${weight}">${label}</text>`,
+        `<text x="${BARS_X - 10}" y="${y}" text-anchor="end" font-weight="${weight}">${PEERS[peer]}</text>`,
         `<rect x="${BARS_X}" y="${y - 13}" width="${width}" height="17" fill="${fill}"/>`,
         `<text x="${BARS_X + width + 6}" y="${y}" font-weight="${weight}">${captionOf(result)}</text>`,
       );
