@@ -1,4 +1,6 @@
 /** PostgreSQL with a running standby: each way of losing a node heals by itself. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { SETTLE_MS } from '../../../../src/owner/change.ts';
 import type { Round } from '../loop/round.ts';
 import type { SiteChoice } from '../loop/site.ts';
 import { localPsql } from '../psql.ts';
@@ -66,11 +68,11 @@ export const REPLICATED_CASES: readonly Case[] = [
     expecting('power-loss owner stays', FAILS_OVER),
   ),
   caseOf('move', 'a switchover exchanges the roles', expecting('move standby', FAILS_OVER)),
-  caseOf(
-    'crash',
-    'a primary that crashes is not restarted',
-    expecting('application-kill owner', FAILS_OVER),
-  ),
+  caseOf('crash', 'a primary that crashes is not restarted', async (round) => {
+    // The workload has just restarted the server. Until that change has settled, a failure is retried in place.
+    await pause(SETTLE_MS);
+    await expecting('application-kill owner', FAILS_OVER)(round);
+  }),
   caseOf(
     'standby-dies',
     'the primary goes on alone',
