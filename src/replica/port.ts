@@ -39,6 +39,8 @@ export type Server =
       readonly kind: 'primary';
       /** The pairing whose standby the commits are told to wait for. */
       readonly required: number | null;
+      /** An operator has started it without Holdfast's settings, so it cannot be told to wait for a standby. */
+      readonly isUntold?: boolean;
       /** The last one, even if the server hangs now. Null: it starts, stops or recovers. */
       readonly sample: Sample | null;
     };

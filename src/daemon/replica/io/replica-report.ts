@@ -17,6 +17,11 @@ type Known = {
   readonly problem: Problem | null;
 };
 
+const STARTED_BY_HAND: Problem = {
+  code: 'REPLICA_UNSUPPORTED',
+  detail: 'the server was started by hand; `holdfast restart` gives it a standby again',
+};
+
 /** The status hides a problem that usually passes. If one has kept a copy from beginning for long, it is a delay. */
 export class CopyDelay {
   #sinceMs: Millis | null = null;
@@ -37,8 +42,11 @@ export class CopyDelay {
 export function reportOf(
   name: MirrorName,
   { standing, server, now }: Situation,
-  { copy, problem }: Known,
+  known: Known,
 ): MirrorReport | null {
+  const { copy } = known;
+  const isUntold = server.kind === 'primary' && server.isUntold && standing.owner === 'self';
+  const problem = isUntold ? STARTED_BY_HAND : known.problem;
   const sample = server.kind === 'primary' ? server.sample : null;
   const stream = liveStream(standing, sample);
   if (stream === null && copy === null && problem === null) return null;

@@ -77,7 +77,28 @@ export function operatorCases(build: Build): void {
     const { owner } = await paired(build);
     expect(await owner.daemon.look()).toMatchObject({ required: expect.any(Number) });
     await owner.shell('pg_ctl -D $data stop; pg_ctl -D $data -l /dev/null -o "-k $shared" start');
-    expect(await owner.daemon.look()).toMatchObject({ kind: 'primary', required: null });
+    expect(await owner.daemon.look()).toMatchObject({ required: null, isUntold: true });
+  });
+
+  it("does not take its own server for a check for an operator's", async () => {
+    const pair = await paired(build);
+    const { owner } = pair;
+    await pair.stop();
+    const lookDuring = async (program: string) => {
+      const isOver = owner.shell(
+        `until [ -e $shared/end ]; do sleep 0.1; done | ${program} --single -D $data postgres; rm $shared/end`,
+      );
+      await expect
+        .poll(() => owner.daemon.look(), { timeout: 30_000 })
+        .toMatchObject({ kind: 'primary' });
+      const server = await owner.daemon.look();
+      await Promise.all([owner.shell('touch $shared/end'), isOver]);
+      return server;
+    };
+    expect(await lookDuring('$PGHOST+bin/postgres')).toMatchObject({
+      required: expect.any(Number),
+    });
+    expect(await lookDuring('postgres')).toMatchObject({ required: null });
   });
 
   it('sees the end of the stream, and lets the commits go on, while it cannot log in', async () => {

@@ -89,7 +89,8 @@ export class PostgresqlLeg implements Leg {
     if (this.#hasStandby)
       return { kind: 'standby', pairing: role?.kind === 'standby' ? role.pairing : null };
     if (this.#found === null) return { kind: 'none' };
-    return { kind: 'primary', required: this.#required, sample: this.#sample };
+    const untold = this.#isUntold && { isUntold: true };
+    return { kind: 'primary', required: this.#required, ...untold, sample: this.#sample };
   }
 
   refresh(): Promise<void> {
