@@ -31,7 +31,7 @@ import {
 } from './mirrors.ts';
 import { killUnsupervisedDaemon, loseMajority } from './owners.ts';
 import { WITH_MULTIPATHD } from './paths.ts';
-import { emptyTableOfStandby, REPLICATED_ON_TWO } from './replicated.ts';
+import { emptyTableOfStandby, failOverWithoutLastWal, REPLICATED_ON_TWO } from './replicated.ts';
 import { loseOtherNodes, ROUTED } from './routed.ts';
 import { afterWrites, ON_A_STACK, ON_A_VOLUME } from './services.ts';
 import { GUESTS, NATIVE } from './sites.ts';
@@ -356,7 +356,7 @@ const OF_THE_STANDBY: readonly Case[] = [
       {
         about: 'commits do not wait for the standby',
         site: { ...REPLICATED_ON_TWO, workloads: [asynchronous] },
-        play: schedule('standby-hang standby for 1000; after 500 isolate owner stays'),
+        play: failOverWithoutLastWal,
       },
       LOST_WRITES,
     ),

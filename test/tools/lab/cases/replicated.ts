@@ -46,6 +46,16 @@ export async function emptyTableOfStandby(round: Round): Promise<void> {
   await standby.ok(`truncate --size=0 /srv/${name}/data/${file.trim()}`);
 }
 
+/** The receiver ends without another read, because the standby's kernel has buffered the stream meanwhile. */
+export async function failOverWithoutLastWal(round: Round): Promise<void> {
+  const { standby } = round.roles();
+  const receiver = (await standby.ok(`pgrep -f '^postgres: walreceiver'`)).trim();
+  await standby.ok(`kill -STOP ${receiver}`);
+  await pause(500);
+  await schedule('isolate owner stays')(round);
+  await standby.ok(`kill -TERM ${receiver}; kill -CONT ${receiver}`);
+}
+
 const FAILS_OVER = { moves: true, copies: true };
 const GOES_ALONE = { moves: false, copies: true };
 
