@@ -28,7 +28,7 @@ export const TIERS = {
   },
   long: {
     holds: 'all other native tests, faults from new seeds, a sample of guest kernels',
-    minutes: 160,
+    minutes: 180,
     needsRoot: true,
   },
   release: {
