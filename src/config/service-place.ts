@@ -8,7 +8,7 @@ import { mountPointOf } from '../resources/storage/below.ts';
 import type { PlacedResource } from './resources.ts';
 import type { Source } from './source.ts';
 
-/** Returns the resources. A file system gets the mount option `sync` if a service on it needs that. */
+/** Returns the resources. A file system gets the mount option `sync` if a service on it always needs that. */
 export function fitServices(
   source: Source,
   resources: readonly PlacedResource[],
@@ -26,16 +26,19 @@ export function fitServices(
     source.warn(placed.path, detail, 'check that the volume has the mount option `sync`');
     return [];
   });
-  return resources.map(({ path, definition }) => {
-    if (!synced.includes(definition)) return { path, definition };
-    const options = [
-      ...new Set([definition.parameters['options'] ?? [], 'sync'].flat().map(String)),
-    ];
-    return {
-      path,
-      definition: { ...definition, parameters: { ...definition.parameters, options } },
-    };
-  });
+  return resources.map(({ path, definition }) => ({
+    path,
+    definition: synced.includes(definition) ? withSyncOption(definition) : definition,
+  }));
+}
+
+export function mountOptionsOf({ parameters }: ResourceDefinition): readonly string[] {
+  return [parameters['options'] ?? []].flat().map(String);
+}
+
+export function withSyncOption(filesystem: ResourceDefinition): ResourceDefinition {
+  const options = [...new Set([...mountOptionsOf(filesystem), 'sync'])];
+  return { ...filesystem, parameters: { ...filesystem.parameters, options } };
 }
 
 /** The option slows down every write to the file system, so it must not reach another service unannounced. */
@@ -46,12 +49,13 @@ function warnOfSharedMount(
   all: readonly ResourceDefinition[],
 ): void {
   const mountPoint = mountPointOf(filesystem);
-  if (mountPoint === null || [filesystem.parameters['options']].flat().includes('sync')) return;
+  if (mountPoint === null || mountOptionsOf(filesystem).includes('sync')) return;
   const affected = all.filter((other) => {
     const { service } = MANIFESTS.get(other.type) ?? {};
     if (service === undefined)
       return classOf(other) === 'application' && withNeeds(all, other.needs).includes(filesystem);
-    return !service.needsSyncMount && isWithin(String(other.parameters['directory']), mountPoint);
+    const isSyncing = !service.needsSyncMount && !service.mayNeedSyncMount;
+    return isSyncing && isWithin(String(other.parameters['directory']), mountPoint);
   });
   if (affected.length === 0) return;
   const names = affected.map(({ name }) => name).join(', ');
@@ -60,6 +64,16 @@ function warnOfSharedMount(
     `${definition.name} adds the mount option \`sync\` to ${mountPoint}, which slows down the writes of ${names}`,
     `give ${definition.name} its own file system, or accept this with \`options: [sync]\` on ${filesystem.name}`,
   );
+}
+
+/** `mount` is the nearest one above the service's directory. `home` is the file system or the volume behind it. */
+export function mountsAround(service: ResourceDefinition, needed: readonly ResourceDefinition[]) {
+  const mount = needed.findLast((resource) => {
+    const point = mountPointOf(resource);
+    return point !== null && isWithin(String(service.parameters['directory']), point);
+  });
+  const bound = needed.find(({ name }) => name === mount?.parameters['filesystem']);
+  return { mount, home: bound ?? mount ?? needed.find(({ type }) => type === 'volume') };
 }
 
 /** The file system or the volume that holds the data of the service. */
@@ -77,15 +91,10 @@ function homeOf(
     source.error('CONFIG_INVALID', [...path, 'directory'], detail, remedy);
   const copied = replicatedBelow(definition, needed);
   if (copied !== undefined) return copied;
-  const mount = needed.findLast((resource) => {
-    const point = mountPointOf(resource);
-    return point !== null && isWithin(directory, point);
-  });
+  const { mount, home } = mountsAround(definition, needed);
   if (mount !== undefined && mountPointOf(mount) === directory) {
     refuse('the first start cannot create a mount point', `use ${directory}/data`);
   }
-  const bound = needed.find(({ name }) => name === mount?.parameters['filesystem']);
-  const home = bound ?? mount ?? needed.find(({ type }) => type === 'volume');
   if (home === undefined) {
     refuse(
       `${directory} would not move`,

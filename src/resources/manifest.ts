@@ -58,6 +58,8 @@ export type Manifest = Form & {
     readonly port: number;
     /** Some programs lose acknowledged data without the mount option `sync`. */
     readonly needsSyncMount: boolean;
+    /** Only some of its settings need that option, so the owner adds it (`services/sync-mount.ts`). */
+    readonly mayNeedSyncMount?: true;
     /** It is a database, whose start may begin before its addresses are up (`owner/README.md`, "An early start"). */
     readonly startsEarly: boolean;
     /** For a database: the default of `recovery-rate`. */

@@ -1,7 +1,9 @@
 /** What a file may leave out, and what follows from the order of its list. */
 import { describe, expect, it } from 'vitest';
 import { checkGroupsFile } from '../../src/config/groups-file.ts';
+import { withKeptSync } from '../../src/config/kept-sync.ts';
 import { writtenGroup } from '../../src/config/written.ts';
+import { assertDefined } from '../../src/lib/assert.ts';
 
 const disk = { type: 'disk', identity: 'naa.1' };
 const mount = { type: 'filesystem', directory: '/srv/db' };
@@ -78,17 +80,46 @@ it('a service that does not sync gets a mount that does', () => {
     disk,
     { ...mount, options: ['noatime'] },
     ip,
-    { ...database, type: 'nginx' },
+    { ...database, type: 'samba' },
   ]);
   expect(wanted?.groups[0]?.resources[1]?.parameters['options']).toEqual(['noatime', 'sync']);
 });
 
 it('a service does not add `sync` below another one without a warning', () => {
-  const web = { type: 'nginx', directory: `${database.directory}-web` };
+  const web = { type: 'samba', directory: `${database.directory}-web` };
   expect(check([disk, mount, ip, database, web]).faults).toMatchObject([
     { severity: 'warning', detail: expect.stringContaining('slows down the writes of postgresql') },
   ]);
   expect(check([disk, { ...mount, options: ['sync'] }, ip, database, web]).faults).toEqual([]);
+});
+
+describe('nginx, whose settings decide about `sync`', () => {
+  const web = { type: 'nginx', directory: '/srv/db/web' };
+  const groupWith = (options: readonly string[], ...services: readonly object[]) =>
+    assertDefined(
+      check([disk, { ...mount, options }, ip, ...services]).wanted?.groups[0],
+      'a group',
+    );
+
+  it('leaves the options of its file system alone, without a warning', () => {
+    const { wanted, faults } = check([disk, mount, ip, database, web]);
+    expect(faults).toEqual([]);
+    expect(wanted?.groups[0]?.resources[1]?.parameters).not.toHaveProperty('options');
+    expect(check([disk, mount, ip, { ...database, type: 'mariadb' }, web]).faults).toEqual([]);
+  });
+
+  it('keeps the option that an earlier release has added', () => {
+    const committed = groupWith(['noatime', 'sync'], web);
+    expect(withKeptSync(groupWith(['noatime'], web), committed)).toEqual(committed);
+  });
+
+  it.each([
+    ['with `async`', groupWith(['async'], web), groupWith(['sync'], web)],
+    ['when nginx leaves', groupWith([], database), groupWith(['sync'], database, web)],
+    ['if nginx has never had it', groupWith([], web), groupWith(['sync'], database)],
+  ])('loses the option %s', (_, wanted, committed) => {
+    expect(withKeptSync(wanted, committed)).toEqual(wanted);
+  });
 });
 
 it('anchors, `<<` and `x-` keys work as in a Compose file', () => {

@@ -3,6 +3,7 @@ import { formerDefinitions } from '../../cluster/edit.ts';
 import { groupOf, revisionsOf } from '../../cluster/queries.ts';
 import { volumeOf } from '../../cluster/volume-queries.ts';
 import { type Change, changesFor } from '../../cluster/wanted/wanted.ts';
+import { withKeptSync } from '../../config/kept-sync.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { GroupId } from '../../lib/ids.ts';
@@ -22,7 +23,14 @@ const STOP_LIMIT_MS = 12_000;
 /** Each batch waits for a leader that is busy with the groups of the last one. */
 const COMMITTED_AT_ONCE = 256;
 
-export const apply: Operation<'apply'> = async (context, request, by) => {
+export const apply: Operation<'apply'> = (context, request, by) => {
+  const groups = request.groups.map((wanted) =>
+    withKeptSync(wanted, groupOf(stateOf(context.runtime), wanted.group)?.definition),
+  );
+  return applyExactly(context, { ...request, groups }, by);
+};
+
+const applyExactly: Operation<'apply'> = async (context, request, by) => {
   const { runtime } = context;
   for (const own of Object.values(request.addresses ?? {}))
     Object.values(own).forEach(parseAddress);
@@ -87,7 +95,7 @@ export const rollback: Operation<'rollback'> = async (
     });
   }
   const wanted = { groups: [found.definition], gone: [], capacities: {}, prune: false };
-  return await apply(context, { ...wanted, dryRun, yes }, by);
+  return await applyExactly(context, { ...wanted, dryRun, yes }, by);
 };
 
 /** A group keeps its old claims until it has stopped. */

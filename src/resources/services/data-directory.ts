@@ -39,7 +39,7 @@ import {
 } from './restart-finding.ts';
 import { DRAFT, type Setup, setupFailure } from './setup.ts';
 import { committedSeal, identify, isStampDue, renewStamp, type StampOptions } from './stamp.ts';
-import { addSyncOption, refuseBtrfs, requireSyncOption } from './sync-mount.ts';
+import { addSyncOption, refuseBtrfs, requireSyncOption, type SyncNeed } from './sync-mount.ts';
 
 /** Any other error, such as a command that cannot run, says nothing about a start on another node. */
 const ABOUT_THE_DATA = /^(SERVICE_|PATH_NOT_TRUSTED)/;
@@ -114,7 +114,7 @@ export async function prepareData<T>(
     await setup.asRoot.run(...syncArgv('file-system', ...options.mountPoints.map(onlyDirectory)));
   const own = await ownMark(options, directory.found);
   const record = expected.kind === 'recorded' ? expected.record : null;
-  await addSyncOption(inspection.syncMounts, setup);
+  await addSyncOption(inspection, setup);
   await inspection.prepareLaunch?.({ followsLoss: own.loss !== undefined });
   await renewStamp(options, own).catch(async (error: unknown) => {
     if (!(error instanceof HoldfastError)) throw error;
@@ -141,7 +141,7 @@ export async function auditData(
 ): Promise<Outcome> {
   const { site, setup } = options;
   const { own, inspection, storage, verdict, finding } = await judgeNextStart(options, saving);
-  const refusals = await addSyncOption(inspection.syncMounts, setup);
+  const refusals = await addSyncOption(inspection, setup);
   if (verdict.kind === 'unsafe') throw verdict.error;
   // A new stamp ends a finding of loss, so that needs proof of a repair.
   const isDue = own.loss === undefined ? await isStampDue(site, setup) : saving.kind === 'safe';
@@ -155,7 +155,7 @@ export async function auditData(
     await inspection.audit?.();
     const onlyRead = inspection.places.filter((place) => !isWritten(place));
     await checkPlaces([...((await inspection.readPlaces?.()) ?? []), ...onlyRead], storage, setup);
-    requireSyncOption(inspection.syncMounts, refusals);
+    requireSyncOption(inspection, refusals);
     if (verdict.kind === 'unknown' && finding !== null)
       throw setupFailure(`${finding}; that cannot be checked again: ${verdict.reason}`);
     return ofNode;
@@ -191,6 +191,20 @@ export async function findingOfNextStart(options: DataOptions): Promise<string |
     if (finding === null) throw error;
   });
   return finding;
+}
+
+/**
+ * Runs before a server obeys the settings of `inspection` without a start.
+ *
+ * @throws HoldfastError SERVICE_DATA_UNSUITABLE or SERVICE_DATA_LOCAL if it would acknowledge writes that can get lost
+ */
+export async function prepareReload(options: DataOptions, inspection: Inspection): Promise<void> {
+  if (!inspection.unsyncedSetting) return;
+  const { site, setup, mountPoints } = options;
+  const storage = await setup.wait(sharedStorage(mountPoints, site.copied));
+  const written = placesOf(site, inspection).filter(isWritten);
+  const need = { ...inspection, syncMounts: await checkPlaces(written, storage, setup) };
+  requireSyncOption(need, await addSyncOption(need, setup));
 }
 
 async function judgeNextStart(options: DataOptions, saving: RestartVerdict) {
@@ -314,19 +328,21 @@ async function inspect(
   options: DataOptions,
   storage: SharedStorage,
   origin: ExpectedData['kind'],
-): Promise<Inspection & { readonly syncMounts: readonly Mount[] }> {
+): Promise<Inspection & SyncNeed> {
   const { service, site, setup, needsSyncMount, names } = options;
   const inspection = await service.inspect(site, setup);
   await refuseReplacing(inspection, origin, `${site.group} ${names.service}`);
   await (origin === 'recorded'
     ? refuseNewOpening(inspection, options)
     : refuseOpenData(inspection));
-  const places: readonly Place[] = [
-    { path: site.directory, use: 'essential' },
-    ...inspection.places,
-  ];
+  const places = placesOf(site, inspection);
   const mounts = await checkPlaces(places.filter(isWritten), storage, setup);
-  return { ...inspection, places, syncMounts: needsSyncMount ? mounts : [] };
+  const syncMounts = needsSyncMount || inspection.unsyncedSetting ? mounts : [];
+  return { ...inspection, places, syncMounts };
+}
+
+function placesOf({ directory }: Site, { places }: Inspection): readonly Place[] {
+  return [{ path: directory, use: 'essential' }, ...places];
 }
 
 /** The mark of data that may be served. Data without a record get their mark and their record here. */

@@ -43,6 +43,7 @@ type Options = Pick<Manifest, 'summary' | 'timeouts'> & {
   /** Who the parameter `user` is, and its default. Missing: the program has no such choice. */
   readonly user?: string;
   readonly needsSyncMount?: true;
+  readonly mayNeedSyncMount?: true;
   readonly startsEarly?: true;
   /** For a database: the MiB of its log that a slow machine recovers in a second (`recovery.ts`). */
   readonly recoveryRate?: number;
@@ -96,6 +97,7 @@ export function serviceManifest(options: Options): Manifest {
     service: {
       port: options.port,
       needsSyncMount,
+      ...(options.mayNeedSyncMount && { mayNeedSyncMount: true }),
       startsEarly,
       ...(recoveryRate && { recoveryRate }),
     },

@@ -178,6 +178,8 @@ export type Opening = {
 export type Inspection = {
   /** Where the data are. */
   readonly places: readonly Place[];
+  /** Names a setting with which the server acknowledges writes that it has not synced (`sync-mount.ts`). */
+  readonly unsyncedSetting?: string | null;
   /** More places with the use `read`, if finding them would delay a start. Only the monitor asks. */
   readPlaces?(): Promise<readonly Place[]>;
   /** More files or directories whose change needs an audit at once (`audit-pace.ts`). */

@@ -7,7 +7,7 @@ import { ApplicationAgent } from '../programs/application/agent.ts';
 import type { ProcessHomeOptions } from '../programs/process-home.ts';
 import { candidateOf, type Resource, recordOf, type ServiceAction } from './action.ts';
 import { CacheWarmer } from './cache-warmer.ts';
-import { findingOfNextStart } from './data-directory.ts';
+import { findingOfNextStart, prepareReload } from './data-directory.ts';
 import { Installations } from './installations.ts';
 import { Legs } from './legs.ts';
 import { serviceSchema } from './manifest.ts';
@@ -143,7 +143,8 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
       const { status, detail } = await outcomeOf(async () => {
         const { problem } = await this.#installations.of(action.parameters).renew();
         if (problem !== undefined) return problem;
-        await this.#service.inspect(this.#sites.of(action), setup);
+        const inspection = await this.#service.inspect(this.#sites.of(action), setup);
+        await prepareReload(this.#sites.dataOptions(action, setup), inspection);
         return OK;
       });
       if (status !== 0) return failed('RELOAD_FAILED', detail);

@@ -3,6 +3,9 @@
  * adds it to the file system of the service's directory. A mount can still lack the option: an older Holdfast has
  * written the definition, or the program's settings put data on a second disk.
  *
+ * nginx needs the option only with certain settings, which `apply` cannot read. So the owner looks at them before each
+ * start and reload, and in each audit.
+ *
  * A service is never stopped for this. Holdfast adds the option where the kernel allows it, and otherwise warns.
  */
 import { HoldfastError } from '../../lib/error.ts';
@@ -12,21 +15,28 @@ import { type Setup, unsuitable } from './setup.ts';
 /** A volume is left to its own definition, because its options must be the same on all nodes. */
 const REMOUNTABLE = ['ext3', 'ext4', 'xfs'];
 
+export type SyncNeed = {
+  /** The file systems that need the option. */
+  readonly syncMounts: readonly Mount[];
+  /** The setting that needs it. Without one, the type of the service always does. */
+  readonly unsyncedSetting?: string | null;
+};
+
 /** Why each remount has failed, by directory. */
 type Refusals = ReadonlyMap<string, string>;
 
 /** Works while the server runs. A failed remount must not prevent a start, so `requireSyncOption` reports it. */
 export async function addSyncOption(
-  filesystems: readonly Mount[],
+  { syncMounts, unsyncedSetting }: SyncNeed,
   setup: Setup,
 ): Promise<Refusals> {
   const refusals = new Map<string, string>();
-  for (const { type, superOptions, directory } of filesystems) {
+  for (const { type, superOptions, directory } of syncMounts) {
     if (!REMOUNTABLE.includes(type) || superOptions.includes('sync')) continue;
     try {
       await setup.asRoot.run('mount', '--options-source=mtab', '-o', 'remount,sync', directory);
       // The option affects all users of the file system, so the service's output records the change.
-      const notice = `holdfast: remounted ${directory} with the option sync, which this service needs`;
+      const notice = `holdfast: remounted ${directory} with the option sync, which ${unsyncedSetting ?? 'this service'} needs`;
       await setup.asRoot.run('echo', notice);
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
@@ -37,16 +47,22 @@ export async function addSyncOption(
 }
 
 /** @throws HoldfastError SERVICE_DATA_UNSUITABLE */
-export function requireSyncOption(filesystems: readonly Mount[], refusals: Refusals): void {
-  refuseBtrfs(filesystems);
-  for (const { type, directory } of filesystems) {
+export function requireSyncOption(
+  { syncMounts, unsyncedSetting }: SyncNeed,
+  refusals: Refusals,
+): void {
+  refuseBtrfs(syncMounts);
+  for (const { type, directory } of syncMounts) {
+    // `apply` has added the option to such a mount, or has warned.
+    if (!REMOUNTABLE.includes(type) && !unsyncedSetting) continue;
     // After a remount, XFS syncs only the content of files. It shows `wsync` if it was mounted with `sync`.
     const proof = type === 'xfs' ? 'wsync' : 'sync';
-    if (!REMOUNTABLE.includes(type) || mountAt(directory)?.superOptions.includes(proof)) continue;
+    if (mountAt(directory)?.superOptions.includes(proof)) continue;
     const refusal = refusals.get(directory);
     throw unsuitable(
       `add the mount option sync to ${directory}, and apply the group's file; ` +
         'until then, a power loss can undo acknowledged changes' +
+        (unsyncedSetting ? `, which ${unsyncedSetting} allows` : '') +
         (refusal === undefined ? '' : `; the remount has failed: ${refusal}`),
     );
   }

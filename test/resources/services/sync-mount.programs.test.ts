@@ -148,7 +148,7 @@ describe('MariaDB', { timeout: 120_000 }, () => {
 });
 
 describe('Btrfs, which leaves a rename in memory in spite of `sync`', { timeout: 120_000 }, () => {
-  it.each(['nginx', 'samba', 'opensmtpd', 'mariadb'])('gets no new data of %s', async (type) => {
+  it.each(['samba', 'opensmtpd', 'mariadb'])('gets no new data of %s', async (type) => {
     const { expectRefusal } = await prepareService(type, { fstype: 'btrfs' });
     await expectRefusal('SERVICE_DATA_UNSUITABLE', 'on ext4 or XFS');
   });

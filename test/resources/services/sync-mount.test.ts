@@ -6,9 +6,7 @@ import { addSyncOption, requireSyncOption } from '../../../src/resources/service
 it('the warning says why the remount has failed', async () => {
   const setup = new Setup(async () => 'mount: permission denied', new AbortController().signal);
   const mount = { type: 'ext4', superOptions: ['rw'], directory: '/no/such/mount' };
-  const mounts = [mount] as unknown as Parameters<typeof addSyncOption>[0];
-  const refusals = await addSyncOption(mounts, setup);
-  expect(() => requireSyncOption(mounts, refusals)).toThrow(
-    /remount has failed: mount: permission/,
-  );
+  const need = { syncMounts: [mount] } as unknown as Parameters<typeof addSyncOption>[0];
+  const refusals = await addSyncOption(need, setup);
+  expect(() => requireSyncOption(need, refusals)).toThrow(/remount has failed: mount: permission/);
 });

@@ -100,12 +100,14 @@ export async function prepareService(type: string, options: Options = {}) {
   const directory = dirname(data);
   chmodSync(home, 0o755);
   mkdirSync(directory, { recursive: true });
+  // The fixture of nginx accepts uploads.
+  const { needsSyncMount, mayNeedSyncMount } = manifest.service ?? {};
   const disk = new LoopDisk({
     image: join(home, 'disk.img'),
     mountPoint: directory,
     fstype: options.fstype ?? 'ext4',
     size: fixture.diskSize,
-    mountOption: options.mountOption ?? (manifest.service?.needsSyncMount ? 'sync' : undefined),
+    mountOption: options.mountOption ?? (needsSyncMount || mayNeedSyncMount ? 'sync' : undefined),
   });
   onTestFinished(() => disk.remove());
   disk.format();

@@ -8,7 +8,7 @@ export const manifest = serviceManifest({
   program: 'nginx',
   user: 'The user of the workers, unless your own `nginx.conf` names one. Default: www-data or nginx.',
   port: 80,
-  needsSyncMount: true,
+  mayNeedSyncMount: true,
   timeouts: seconds({ start: 60, stop: 30, interval: 5, monitor: 10 }),
   load: () => import('./program.ts'),
 });

@@ -97,14 +97,18 @@ function namesIn(text: string, blocks: readonly string[]): readonly string[] {
   return names;
 }
 
+/** All files of settings but the main one. @param dump what `nginx -T` prints */
+export function includedFiles(dump: string): readonly string[] {
+  return [...dump.matchAll(/^# configuration file (.+):$/gm)].slice(1).map(([, path = '']) => path);
+}
+
 /** The files that a start reads, each with the directive that names it. @param dump what `nginx -T` prints */
 export function filesIn(dump: string): readonly (readonly [string, string])[] {
-  const [, ...included] = [...dump.matchAll(/^# configuration file (.+):$/gm)];
   const named = [...directivesIn(dump)].filter(({ words: [name = ''] }) =>
     FILE_DIRECTIVE.test(name),
   );
   return [
-    ...included.map(([, path = '']) => ['include', path] as const),
+    ...includedFiles(dump).map((path) => ['include', path] as const),
     ...named.map(({ words: [name = '', path = ''] }) => [name, path] as const),
     ...modulesIn(dump, PREFIX).map((path) => ['load_module', path] as const),
   ];
@@ -167,7 +171,7 @@ function addBlock(outer: Block): Block {
   return block;
 }
 
-function* directivesIn(text: string) {
+export function* directivesIn(text: string) {
   let tokens: string[] = [];
   for (const [token] of text.matchAll(TOKEN)) {
     if (/^[{};]$/.test(token)) {

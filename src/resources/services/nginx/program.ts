@@ -3,6 +3,7 @@
  * `server.conf`. A site that has moved in brings its own `nginx.conf` instead (`own-configuration.ts`).
  */
 
+import { dirname } from 'node:path';
 import { requireSafeToCreate } from '../created-paths.ts';
 import { firstInstalled } from '../installation.ts';
 import { filesNeeded } from '../needs.ts';
@@ -11,9 +12,10 @@ import type { Service, Site } from '../port.ts';
 import { unsuitable } from '../setup.ts';
 import { hasClosedPort } from '../shutdown.ts';
 import { configurationOptions, generatedFileOf, hasOwnConfiguration } from './own-configuration.ts';
-import { directoriesIn, filesIn } from './places.ts';
+import { directoriesIn, filesIn, includedFiles } from './places.ts';
 import { probe } from './probe.ts';
 import { buildOf, protectRootPaths } from './root-paths.ts';
+import { storingSetting } from './storing.ts';
 import { incomingOf, mountIncoming, reportUnprotected, unmountIncoming } from './uploads.ts';
 
 export const service: Service = {
@@ -75,7 +77,7 @@ export const service: Service = {
     const { directory } = site;
     const isOwn = await hasOwnConfiguration(site, setup);
     await requireSettings(`${directory}/${isOwn ? 'nginx' : 'server'}.conf`, setup);
-    const { errorLogs } = await protectRootPaths(site, setup, { isOwn });
+    const { errorLogs, foreignModules } = await protectRootPaths(site, setup, { isOwn });
     const dump = await setup.output(
       site.server.path,
       '-T',
@@ -86,6 +88,9 @@ export const service: Service = {
     const isUnused = async () => !isOwn && (await setup.exists(`${directory}/nginx.conf`));
     return {
       places: [...(isOwn ? [] : essentials(directory, 'www')), ...places],
+      unsyncedSetting: storingSetting(dump, foreignModules),
+      // An operator may add uploads to any of these files, and reload nginx by hand.
+      watched: async () => includedFiles(dump).flatMap((file) => [file, dirname(file)]),
       prepareLaunch: protectUploads,
       async audit() {
         // An older Holdfast may have started this server.

@@ -20,6 +20,7 @@ import {
   modulesIn,
   namesInHttpBlock,
 } from './places.ts';
+import { foreignModulesIn } from './storing.ts';
 
 /**
  * Call this before each run of nginx. The caller can only warn about `Build.errorLogs`, because no setting moves them.
@@ -30,7 +31,7 @@ export async function protectRootPaths(
   site: Site,
   setup: Setup,
   { isOwn }: { readonly isOwn: boolean },
-): Promise<Build> {
+): Promise<WholeBuild> {
   const file = isOwn ? ownFileOf(site) : generatedFileOf(site);
   const [build, texts] = await Promise.all([
     buildOf(site, setup),
@@ -50,8 +51,11 @@ export async function protectRootPaths(
   return build;
 }
 
-export async function buildOf({ server }: Site, setup: Setup): Promise<Build> {
-  return buildIn((await setup.ask(server.path, '-V')).stderr);
+type WholeBuild = Build & { readonly foreignModules: readonly string[] };
+
+export async function buildOf({ server }: Site, setup: Setup): Promise<WholeBuild> {
+  const { stderr: version } = await setup.ask(server.path, '-V');
+  return { ...buildIn(version), foreignModules: foreignModulesIn(version) };
 }
 
 /**

@@ -23,7 +23,11 @@ export const nginx: Workload = {
   name: 'nginx',
   needs: NGINX,
   program: ({ group }) => `^nginx: master .*/holdfast[.]${group}/`,
-  define: (place) => fromRecipe('nginx', place, '--device eth3'),
+  // `admit` reloads nginx by hand, so the option is there from the start, as the recipe advises.
+  define: async (place) => ({
+    ...(await fromRecipe('nginx', place, '--device eth3')),
+    mountOptions: ['sync'],
+  }),
   admit: ({ directory, group }) =>
     enableUploads(`${directory}/data`, `/run/holdfast.${group}/nginx`, 'lab:lab'),
   thinkMs: THINK_MS,
