@@ -118,6 +118,7 @@ function addQuestions(program: Command, act: Act): void {
   command(program, 'status [group]', 'show the health of the cluster, and its alerts')
     .option(...current)
     .option('--check', 'print one line, and exit like a monitoring plugin')
+    .option('--timeout <duration>', 'how long to wait (default: 20s, or 5s with --check)', duration)
     // `status` itself refuses this option, and names the right command.
     .addOption(new Option('--watch').hideHelp())
     .action(act(() => import('./inspect/status.ts'), 'status'));

@@ -369,6 +369,8 @@ export const commandSchema = z.discriminatedUnion('kind', [
   kind('forget-failures', {
     subject: z.discriminatedUnion('kind', [aNode, aGroup, kind('late-writes', { group: name })]),
     throughEpoch: epoch,
+    /** The group's series of repairs ends too (`repairs.ts`). */
+    withRepairs: z.literal(true).optional(),
     by,
   }),
   kind('clear-location-preference', { group: name, by }),

@@ -49,6 +49,9 @@ export const ENCRYPTION_LEVEL = 4;
 /** From this level on, a group may have a `replicated` database, and a mirror's record may describe one. */
 export const REPLICATED_LEVEL = 4;
 
+/** From this level on, a group counts its repairs, and `holdfast cleanup` forgets them (`repairs.ts`). */
+export const REPAIRS_LEVEL = 4;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'pin-image': CONTAINER_LEVEL,
 };
@@ -58,6 +61,7 @@ export function levelNeeded(command: Command): number {
   if (usesNewerRecord(command)) return COLLATION_LEVEL;
   if (hasKeyDisposable(command) || 'renewsImages' in command) return CONTAINER_LEVEL;
   if (command.kind === 'set-witness' && command.address?.startsWith('disk:iqn.')) return WWID_LEVEL;
+  if ('withRepairs' in command) return REPAIRS_LEVEL;
   if (namesReplicated(command)) return REPLICATED_LEVEL;
   if (namesEncryption(command)) return ENCRYPTION_LEVEL;
   if (command.kind !== 'set-level') return SINCE_LEVEL[command.kind] ?? olderLevelNeeded(command);

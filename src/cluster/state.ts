@@ -205,6 +205,16 @@ export const failedEditSchema = fields({
   newPrograms: list(name).optional(),
 });
 
+/** Repairs that have followed each other within an hour (`repairs.ts`). All fields but `count` describe the last one. */
+export const repairsSchema = fields({
+  count: counter,
+  resource: name,
+  code: name,
+  epoch,
+  atMs: finite,
+});
+export type Repairs = z.infer<typeof repairsSchema>;
+
 export const groupStateSchema = fields({
   definition: groupDefinitionSchema,
   revision: counter,
@@ -231,6 +241,8 @@ export const groupStateSchema = fields({
   powerDuties: list(powerDutySchema),
   /** Failures during a takeover or in service, until they are forgotten. Oldest first. */
   failures: list(takeoverFailureSchema),
+  /** Only for operators. Missing: there was none since the last `holdfast cleanup`. */
+  repairs: repairsSchema.optional(),
   /** By node: its failed takeovers since the group last served. They do not age out. */
   failedStarts: table(counter),
   /** Earlier definitions, for `holdfast apply --rollback`. Oldest first. */

@@ -246,10 +246,11 @@ export class Supervised {
 
   private setBack(code: string, detail: string, now: Millis): void {
     const { retry } = this;
+    const wasUp = this.startedMs !== null;
     if (now - (this.startedMs ?? now) >= LONGEST_PAUSE_MS) retry.reset();
     this.startedMs = null;
-    // One line in the history tells of a whole series.
-    if (retry.failuresInARow === 0)
+    // One line in the history tells of a whole series of failed starts. Each crash counts (`cluster/repairs.ts`).
+    if (wasUp || retry.failuresInARow === 0)
       this.effects.push({ kind: 'report', report: repairOf(this.resource, code, detail) });
     retry.fail({ resource: this.name, code, detail }, now);
     this.notice(`${this.name} has failed, and is tried again: ${code}: ${detail}`);

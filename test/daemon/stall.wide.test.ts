@@ -78,7 +78,9 @@ async function until(holds: () => boolean, limitMs = 40_000): Promise<void> {
 }
 
 async function expectUntouched(): Promise<void> {
-  await until(() => status().verdict.level === 'ok');
+  await until(() =>
+    status().verdict.dangers.every(({ text }) => text.includes('repeated repairs')),
+  );
   expect([ends, group().owner, cluster.serving()]).toEqual([[], 'node1', 'node1']);
 }
 

@@ -9,6 +9,9 @@ import { alertLine, servesClients } from '../../operator/explain/problem-line.ts
 
 const CHECK_EXIT = { ok: 0, warning: 1, critical: 2, unknown: 3 } as const;
 
+/** NRPE gives a plugin ten seconds by default, and the start of this program needs a part of them. */
+export const CHECK_LIMIT_MS = 5_000;
+
 type State = keyof typeof CHECK_EXIT;
 export type Check = { readonly line: string; readonly exitCode: (typeof CHECK_EXIT)[State] };
 

@@ -7,19 +7,25 @@ import { type CommandContext, printResult, usage } from '../command.ts';
 import { namesIn } from '../completion.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { renderStatus } from '../render/status.ts';
-import { checkOf } from './check.ts';
+import { CHECK_LIMIT_MS, checkOf } from './check.ts';
 import { guessFor } from './guess-name.ts';
 
-type StatusOptions = Readonly<{ current?: boolean; check?: boolean; watch?: boolean }>;
+type StatusOptions = Readonly<{
+  current?: boolean;
+  check?: boolean;
+  watch?: boolean;
+  timeout?: number;
+}>;
 
 /** With a `group`, the status and its verdict leave the other groups out. @throws {HoldfastError} UNKNOWN_GROUP */
 export async function status(
   context: CommandContext,
   group: string | undefined,
-  { current = false, check = false, watch = false }: StatusOptions,
+  { current = false, check = false, watch = false, timeout }: StatusOptions,
 ): Promise<ExitCode> {
   if (watch) throw usage('to redraw the status as it changes, run `holdfast watch --status`');
-  const whole = await context.client.call('status', { current });
+  const limitMs = timeout ?? (check ? CHECK_LIMIT_MS : undefined);
+  const whole = await context.client.call('status', { current }, limitMs);
   const answer = group === undefined ? whole : { ...whole, data: statusOfGroup(whole.data, group) };
   if (check) {
     const { line, exitCode } = checkOf(answer);

@@ -15,6 +15,7 @@ import { lastServed, repair, report, resumed, withLine } from '../history.ts';
 import { inheritInitiators, setInitiators } from '../initiators.ts';
 import { isTooNew, levelNeeded } from '../level.ts';
 import { extensionOf, groupOf, memberOf } from '../queries.ts';
+import { withRepairCounted } from '../repairs.ts';
 import { type ClusterState, HISTORY_LIMIT, type MemberState } from '../state.ts';
 import { refuseVolumeConflict } from '../upgrade/level-1-claims.ts';
 import { abandon } from '../upgrade/level-2-edits.ts';
@@ -62,7 +63,8 @@ export function applyEntry(
   const { state, line, ...outcome } = result;
   if (line === null || ('by' in command && isEqual(before, state))) return { state, outcome };
   const dated = 'unservedMs' in command ? { ...line, unservedMs: command.unservedMs } : line;
-  return { state: withLine(state, dated, { index, atMs, limit: historyLimit }), outcome };
+  const counted = withRepairCounted({ before, after: state }, command, atMs);
+  return { state: withLine(counted, dated, { index, atMs, limit: historyLimit }), outcome };
 }
 
 /** Applies a command without a date, to see what it would do. */

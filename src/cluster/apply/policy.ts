@@ -93,16 +93,20 @@ export const setLevel: Rule<'set-level'> = (state, command) => {
 };
 
 export const forgetFailures: Rule<'forget-failures'> = (state, command) => {
-  const { subject, throughEpoch, by } = command;
+  const { subject, throughEpoch, withRepairs, by } = command;
   if (subject.kind !== 'node') {
     const group = groupOf(state, subject.group);
     if (group === null) return refuse('UNKNOWN_GROUP', `group ${subject.group}`);
     if (subject.kind === 'late-writes') return acceptLateWrites(state, group, command);
     const failures = group.failures.filter(({ epoch }) => epoch > throughEpoch);
-    const count = group.failures.length - failures.length;
-    if (count === 0) return acceptGroup(state, group);
-    const detail = `${count} ${count === 1 ? 'failure' : 'failures'}, by ${by}`;
-    return acceptGroup(state, { ...group, failures }, { event: 'forgotten', detail });
+    const { repairs, ...withoutRepairs } = group;
+    const forgotten = [
+      ...amountOf(group.failures.length - failures.length, 'failure'),
+      ...amountOf(withRepairs ? (repairs?.count ?? 0) : 0, 'repair'),
+    ];
+    if (forgotten.length === 0) return acceptGroup(state, group);
+    const line = { event: 'forgotten', detail: `${forgotten.join(' and ')}, by ${by}` } as const;
+    return acceptGroup(state, { ...(withRepairs ? withoutRepairs : group), failures }, line);
   }
   const { node } = subject;
   const member = memberOf(state, node);
@@ -113,6 +117,10 @@ export const forgetFailures: Rule<'forget-failures'> = (state, command) => {
   const detail = `${count} ${count === 1 ? 'loss' : 'losses'}, by ${by}`;
   return accept(withMember(state, { ...member, losses }), { event: 'forgotten', node, detail });
 };
+
+function amountOf(count: number, noun: string): readonly string[] {
+  return count === 0 ? [] : [`${count} ${noun}${count === 1 ? '' : 's'}`];
+}
 
 export const clearLocationPreference: GroupRule<'clear-location-preference'> = (
   state,

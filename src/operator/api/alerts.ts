@@ -55,6 +55,7 @@ export function verdictOf(status: Facts): Verdict {
     ...(quorate ? volumes.flatMap((volume) => volumeAlerts(volume, status)) : []),
     ...(quorate ? groups.flatMap((group) => groupAlerts(group, status)) : []),
     ...(quorate ? groups.flatMap((group) => redundancyAlerts(group)) : []),
+    ...(quorate ? groups.flatMap(repairAlerts) : []),
   ].sort((a, b) => Number(b.level === 'critical') - Number(a.level === 'critical'));
   const served = servedText(status);
   // In an outage, `served` already says what is critical.
@@ -304,6 +305,17 @@ function redundancyAlerts({ group, served, mirrors = [] }: GroupStatus): Alert[]
     const marks = isCatchingUp(mirror) && mirror.problem === undefined && { isPlanned: true };
     return about('group', group)(text, `why ${group}`).map((raised) => ({ ...raised, ...marks }));
   });
+}
+
+/** It also stands during the next restart, so that a monitoring system sees no gap. Each new text is told again. */
+function repairAlerts({ group, mode, repairs }: GroupStatus): Alert[] {
+  if (repairs === undefined || mode === 'standby') return [];
+  const text = `${group} needs repeated repairs, last for ${repairs.resource}: ${repairs.code}`;
+  const outlook = `${repairs.count} so far; a quiet hour or \`holdfast cleanup ${group}\` ends this warning`;
+  return about('group', group)(text, `history --group ${group}`).map((raised) => ({
+    ...raised,
+    outlook,
+  }));
 }
 
 /** The standby is current, and can take over. The text has no lag, because that changes with each heartbeat. */

@@ -1,6 +1,7 @@
 /** The HTTP client for the daemon's Unix socket. Each request has a deadline, and each answer a size limit. */
 import { type IncomingMessage, request } from 'node:http';
 import { userInfo } from 'node:os';
+import { LONGEST_TIMER_MS } from '../../lib/clock.ts';
 import { isComposite } from '../../lib/equal.ts';
 import { HoldfastError, isProblemCode, messageOf } from '../../lib/error.ts';
 import { PLAIN_PATHS, routeOf } from './operations.ts';
@@ -28,15 +29,16 @@ export class Client {
   }
 
   /**
-   * Runs an operation of `operations.ts`.
-   * @throws {HoldfastError} the daemon's own refusal, DAEMON_UNREACHABLE or BAD_ANSWER.
+   * Runs an operation of `operations.ts`. `limitMs` covers everything from the connect to the answer's last byte.
+   * @throws {HoldfastError} the daemon's own refusal, DAEMON_UNREACHABLE, REQUEST_TIMED_OUT or BAD_ANSWER.
    */
   async call<Name extends OperationName>(
     name: Name,
     input: InputOf<Name>,
+    limitMs = ANSWER_LIMIT_MS,
   ): Promise<AnswerOf<Name>> {
     const { method, path, body } = httpRequestOf(name, input as Fields);
-    return (await this.#exchange(method, path, body)) as AnswerOf<Name>;
+    return (await this.#exchange(method, path, body, limitMs)) as AnswerOf<Name>;
   }
 
   /**
@@ -70,9 +72,15 @@ export class Client {
     throw this.#unreachable(new Error('the daemon ended the stream of events'));
   }
 
-  async #exchange(method: string, path: string, body: string | null): Promise<Answer<unknown>> {
+  async #exchange(
+    method: string,
+    path: string,
+    body: string | null,
+    limitMs: number,
+  ): Promise<Answer<unknown>> {
+    const signal = AbortSignal.timeout(Math.min(Math.ceil(limitMs), LONGEST_TIMER_MS));
     try {
-      const response = await this.#send(method, path, body, { limitMs: ANSWER_LIMIT_MS });
+      const response = await this.#send(method, path, body, { limitMs, signal });
       const text = await textOf(response);
       if (response.statusCode !== 200) throw refusal(text);
       const answer = parse(text);
@@ -81,6 +89,7 @@ export class Client {
       }
       return answer as Answer<unknown>;
     } catch (error) {
+      if (signal.aborted) throw new HoldfastError('REQUEST_TIMED_OUT', { limitMs });
       throw this.#unreachable(error);
     }
   }

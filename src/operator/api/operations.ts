@@ -206,7 +206,7 @@ export const OPERATIONS = {
   },
   cleanupGroup: {
     route: 'POST /v1/groups/{group}/cleanup',
-    summary: 'Forgets the failures of a group, so that each node may try it again',
+    summary: 'Forgets the failures and repairs of a group, so that each node may try it again',
     data: 'Nothing',
   },
   acceptLateWrites: {

@@ -192,6 +192,9 @@ const groupStatus = fields({
     resources,
   }).describe('what this node does for the group'),
   failures: list(fields({ epoch, node: name, code: name, detail: text, hadServed })),
+  repairs: state.repairsSchema
+    .optional()
+    .describe('two or more have followed each other within an hour: how many, and the last one'),
   preflight: list(
     fields({ node: name, eligible: z.boolean(), code: text.nullable(), detail: missing }),
   ),

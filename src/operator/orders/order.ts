@@ -1,7 +1,7 @@
 /** Submits an operator's command, and waits until it is applied on this node. */
 import { checkCommand } from '../../cluster/codec.ts';
 import type { Command, CommandOf } from '../../cluster/command.ts';
-import { isTooNew } from '../../cluster/level.ts';
+import { isTooNew, REPAIRS_LEVEL } from '../../cluster/level.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
 import { HoldfastError, isProblemCode } from '../../lib/error.ts';
@@ -40,8 +40,9 @@ export function forgetFailures(
   subject: CommandOf<'forget-failures'>['subject'],
   by: string,
 ): Promise<Answer<null>> {
-  const throughEpoch = stateOf(runtime).lastEpoch;
-  return order(runtime, { kind: 'forget-failures', subject, throughEpoch, by });
+  const { lastEpoch: throughEpoch, level } = stateOf(runtime);
+  const more = subject.kind === 'group' && level >= REPAIRS_LEVEL && { withRepairs: true as const };
+  return order(runtime, { kind: 'forget-failures', subject, throughEpoch, ...more, by });
 }
 
 export function refusal(

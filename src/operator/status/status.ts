@@ -11,6 +11,7 @@ import { clashFor, clashOf } from '../../cluster/initiators.ts';
 import { mirrorObjection } from '../../cluster/mirror.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
 import { extensionOf } from '../../cluster/queries.ts';
+import { repeatedRepairs } from '../../cluster/repairs.ts';
 import { routeStepsIn } from '../../cluster/routed.ts';
 import type { GroupState, HistoryEntry } from '../../cluster/state.ts';
 import { runDefinition, runsUpTo } from '../../cluster/up-to.ts';
@@ -66,6 +67,7 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
     agents,
     view,
     now,
+    wallMs: runtime.world.wallMs(),
     noQuorum,
     local,
     preflight,
@@ -250,6 +252,7 @@ function lagOf(
 /** What this node knows of each group, by name. */
 type GroupFacts = SeenGroups & {
   readonly now: Millis;
+  readonly wallMs: Millis;
   readonly agents: Runtime['agents'];
   readonly noQuorum: string;
   readonly epochs: ReadonlyMap<Epoch, boolean>;
@@ -326,6 +329,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
   const ownerWait = ownerWaitOf(view, facts.ownWaits, group);
   const unsafeRestart = whyRestartIsUnsafe(driver.replica.state, group);
   const bareTimeout = bareTimeoutIn(driver.replica.state, group);
+  const repairs = repeatedRepairs(group, facts.wallMs);
   const optional = optionalIn(group.definition.resources);
   const routeSteps = routeStepsIn(group.definition.resources);
   const running =
@@ -379,6 +383,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
       ...failure,
       hadServed: facts.epochs.get(failure.epoch),
     })),
+    ...(repairs && { repairs }),
     locationPreference: group.locationPreference,
     ...(group.pending && { pending: true }),
     ...(group.edit &&

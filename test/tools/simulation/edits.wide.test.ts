@@ -233,7 +233,8 @@ it.each([0, 700, 950, 1_000, 1_050, 3_000])(
       expectSameProcess(app);
     }
     owner().illness.failStart = null;
-    await until(() => status().verdict.level === 'ok');
+    // Each daemon has reported the failure.
+    await until(() => /^g needs repeated repairs[^;]*$/.test(alerts().join(';')));
     expectSameProcess(app);
   },
 );
