@@ -116,6 +116,7 @@ export async function main(
           ? null
           : new MetricsServer({ ...config.metrics, text: () => view.metrics(), logger });
       return {
+        notifier,
         start: async () => {
           notifier.start();
           await server.start();

@@ -65,6 +65,7 @@ import { encodeToken, type JoinToken } from './mesh/wire/join-token.ts';
 import { runBeforeCopy } from './mirror/kernel/before-copy.ts';
 import { KERNEL_MIRRORS } from './mirror/kernel/kernel-mirror.ts';
 import { createMetrics } from './operator/metrics/metrics.ts';
+import type { Notifier } from './operator/notify/notifier.ts';
 import { createOperatorView, type OperatorView } from './operator/operator-view.ts';
 import { AdmissionServer } from './operator/orders/admission-server.ts';
 import { OwnReboot } from './operator/orders/own-reboot.ts';
@@ -87,6 +88,8 @@ export type DaemonOptions = {
   readonly serve: (view: OperatorView) => {
     readonly start: () => Promise<void>;
     readonly stop: () => Promise<void>;
+    /** Missing: the node has no receivers. */
+    readonly notifier?: Pick<Notifier, 'report' | 'trial'>;
   };
   /** Null: systemd did not start this daemon. */
   readonly supervisor: Supervisor | null;
@@ -214,6 +217,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     clientTcp: new KernelClients({ clusterId, clock }),
     mtu,
     ownFiles,
+    failingReceivers: () => operator.notifier?.report() ?? null,
     rollback: {
       peerId: identity.peerId,
       signer: signerOf(identity, `mark of ${clusterId}`),
@@ -234,10 +238,12 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     ...(await productionAgents(config, logger)),
     guardian,
     logger,
-    inspect(question) {
+    async inspect(question) {
       if (question.kind === 'grow') return growths.grow(question);
       if (question.kind === 'rescan') return growths.rescan(question.group);
       if (question.kind === 'next-start') return checkNextStart(runtime, question);
+      if (question.kind === 'trial-alert')
+        return { ...question, receivers: (await operator.notifier?.trial()) ?? [] };
       assert(question.kind === 'disks' || question.kind === 'output', 'the runtime answers it');
       return inspect(driver, output, question);
     },

@@ -160,6 +160,7 @@ function addQuestions(program: Command, act: Act): void {
     .option('--config <file>', `this node's file (default: ${SERVICE_FILE})`)
     .option(...NODE)
     .option(...PUBLIC)
+    .option('--notify', 'also have every node send a trial alert to each of its receivers')
     .action(act(() => import('./doctor/doctor.ts'), 'doctor'));
 }
 

@@ -52,6 +52,9 @@ export const REPLICATED_LEVEL = 4;
 /** From this level on, a group counts its repairs, and `holdfast cleanup` forgets them (`repairs.ts`). */
 export const REPAIRS_LEVEL = 4;
 
+/** A daemon that knows this level can be asked to send a trial alert. */
+export const TRIAL_LEVEL = 4;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'pin-image': CONTAINER_LEVEL,
 };

@@ -205,7 +205,7 @@ export const failedEditSchema = fields({
   newPrograms: list(name).optional(),
 });
 
-/** Repairs that have followed each other within an hour (`repairs.ts`). All fields but `count` describe the last one. */
+/** A series of repairs (`repairs.ts`). All fields but `count` describe the last one. */
 export const repairsSchema = fields({
   count: counter,
   resource: name,

@@ -3,7 +3,7 @@
  * Only the runtime and its adapters use them. The driver never does.
  */
 
-import type { LogWatermark } from '../detector/heartbeat.ts';
+import type { LogWatermark, ReceiverReport } from '../detector/heartbeat.ts';
 import type { Ping, PulsePacket } from '../detector/pulse.ts';
 import type { FromGuardian, ToGuardian } from '../lease/guardian/messages.ts';
 import type { AlarmClock } from '../lib/clock.ts';
@@ -145,6 +145,8 @@ export type World = {
   readonly mtu?: { lostBytes(address: string): number | undefined };
   /** Only for `status`: the path through which another user can change this node's own files. */
   readonly ownFiles?: { readonly exposed: string | null };
+  /** Only for `status`. Null: no receiver of this node's notifications fails. */
+  readonly failingReceivers?: () => ReceiverReport | null;
   /** The store connects when it is first asked, and again after each failure. */
   readonly openWitness?: (address: string, roster: () => Roster) => Promise<WitnessStore>;
   /** Called when the first volume needs the port. Missing: this world has no volumes. */

@@ -122,6 +122,14 @@ export const leftoverSchema = z.object({ group: id, resource: name });
 export type Leftover = Readonly<z.infer<typeof leftoverSchema>>;
 export const MOST_LEFTOVERS = 4;
 
+export const MOST_FAILING_RECEIVERS = 8;
+export const receiverReportSchema = z.object({
+  failing: list(z.object({ receiver: name, detail: name }), MOST_FAILING_RECEIVERS),
+  working: counter.describe('how many of its other receivers take warnings'),
+});
+/** The receivers to which a node cannot send its notifications (`operator/notify/outbox.ts`). */
+export type ReceiverReport = Readonly<z.infer<typeof receiverReportSchema>>;
+
 export const heartbeatSchema = z.object({
   from: id,
   /** Random at every start of a daemon. */
@@ -150,6 +158,8 @@ export const heartbeatSchema = z.object({
   leftovers: list(leftoverSchema).optional(),
   /** Only for operators: through this path, another user can change the sender's own files. */
   exposed: name.optional(),
+  /** Only for operators. Missing: no receiver of the sender fails. */
+  receivers: receiverReportSchema.optional(),
   /** Only for operators: the first few mirrors of the sender that are not redundant, or that have a lag. */
   mirrors: list(mirrorReportSchema).optional(),
   /** The code of the problem that the sender has with the witness. */

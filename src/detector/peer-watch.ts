@@ -130,6 +130,7 @@ export class PeerWatch {
       ...(this.newest?.ownerWaits && { ownerWaits: this.newest.ownerWaits }),
       ...(this.newest?.leftovers && { leftovers: this.newest.leftovers }),
       ...(this.newest?.exposed && { exposed: this.newest.exposed }),
+      ...(this.newest?.receivers && { receivers: this.newest.receivers }),
       ...(this.newest?.mirrors && { mirrors: this.newest.mirrors }),
       level: this.newest?.level,
     };

@@ -47,6 +47,8 @@ export type NodeView = {
   /** As last reported. */
   readonly exposed?: Heartbeat['exposed'];
   /** As last reported. */
+  readonly receivers?: Heartbeat['receivers'];
+  /** As last reported. */
   readonly mirrors?: Heartbeat['mirrors'];
   /** The highest feature level that it knows; undefined: it was never heard. */
   readonly level?: number | undefined;

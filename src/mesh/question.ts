@@ -35,6 +35,8 @@ const keying = { caller: daemon, called: daemon, secret };
 
 export const questionSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('disks') }),
+  /** The reply comes when each receiver of notifications has got a trial alert, or has failed. */
+  z.object({ kind: z.literal('trial-alert') }),
   z.object({ kind: z.literal('output'), group: id, resource: id, cursor: cursorSchema }),
   z.object({ kind: z.literal('rescan'), group: id }),
   z.object({ kind: z.literal('grow'), group: id, ...growFields }),
@@ -106,7 +108,15 @@ export const outputFields = {
   hasMore: z.boolean().describe('more output is there already'),
 };
 
+export const trialResultsSchema = list(
+  z.object({
+    receiver: text,
+    detail: text.nullable().describe('why it has failed; null: delivered'),
+  }),
+);
+
 export const replySchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('trial-alert'), receivers: trialResultsSchema }),
   z.object({ kind: z.literal('disks'), disks: list(diskSchema, MOST_DISKS) }),
   z.object({ kind: z.literal('output'), ...outputFields }),
   z.object({ kind: z.literal('rescan') }),

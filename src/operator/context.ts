@@ -44,10 +44,15 @@ export function answer<T>(runtime: Runtime, data: T): Answer<T> {
 }
 
 /** Does not wait for a node that no member hears. */
-export async function askNode<Q extends Question>(runtime: Runtime, node: string, question: Q) {
+export async function askNode<Q extends Question>(
+  runtime: Runtime,
+  node: string,
+  question: Q,
+  timeoutMs?: Millis,
+) {
   if (!isHeard(runtime, node))
     throw new HoldfastError('NODE_UNANSWERED', { node, detail: 'it is not heard' });
-  return await runtime.questions.ask(node, question);
+  return await runtime.questions.ask(node, question, timeoutMs);
 }
 
 export function isHeard({ driver, world }: Runtime, node: NodeId): boolean {

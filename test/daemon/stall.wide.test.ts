@@ -77,10 +77,8 @@ async function until(holds: () => boolean, limitMs = 40_000): Promise<void> {
   expect(holds(), cluster.story()).toBe(true);
 }
 
-async function expectUntouched(): Promise<void> {
-  await until(() =>
-    status().verdict.dangers.every(({ text }) => text.includes('repeated repairs')),
-  );
+async function expectUntouched(line = /^served$/): Promise<void> {
+  await until(() => line.test(status().verdict.line));
   expect([ends, group().owner, cluster.serving()]).toEqual([[], 'node1', 'node1']);
 }
 
@@ -193,7 +191,7 @@ describe('a lost link', () => {
       setLinks(['node1'], true);
       await cluster.clock.advance(1_000);
     }
-    await expectUntouched();
+    await expectUntouched(/^served; g needs repeated repairs.*ends this warning$/);
   });
 
   it('of all nodes moves nothing, though the standbys get theirs first', async () => {

@@ -47,6 +47,7 @@ import {
 } from './machine.ts';
 import { examineMirrors } from './mirrors.ts';
 import { checkAddresses, checkMetrics, checkMtu, examineNetwork, metricsFacts } from './network.ts';
+import { checkReceivers, checkTrials, NOTIFICATIONS } from './notifications.ts';
 import { examinePrerequisites } from './prerequisites.ts';
 import { examineReplicated } from './replicated.ts';
 import { examineVirtualMacs } from './virtual-mac.ts';
@@ -56,9 +57,12 @@ export type DoctorOptions = {
   readonly config?: string;
   readonly node?: string | undefined;
   readonly public?: string;
+  readonly notify?: boolean;
 };
 
 export async function doctor(context: CommandContext, options: DoctorOptions): Promise<ExitCode> {
+  // The trial comes first, so that a refusal does not wait for the other checks.
+  const trials = options.notify ? await context.client.call('tryNotifications', {}) : null;
   // A daemon that does not answer is a finding, not an error.
   const answer = await statusOf(context).catch(() => null);
   const status = answer?.data ?? null;
@@ -75,6 +79,7 @@ export async function doctor(context: CommandContext, options: DoctorOptions): P
     const history = await context.client.call('history', { limit: HISTORY_LIMIT });
     findings.push(...checkPulse(status, history.data));
   }
+  findings.push(...(trials ? checkTrials(trials.data) : checkReceivers(status?.members ?? [])));
   const failures = findings.filter(({ level }) => level === 'failure').length;
   if (context.json) context.printJson({ ok: failures === 0, findings });
   else context.print(renderFindings(context.terminal, findings));
@@ -186,13 +191,13 @@ const STYLES: Readonly<Record<Level, Style>> = {
 
 const MARGIN = 2 + 'failure'.length + 2 + 'interconnects'.length + 2;
 
-/** One row names the checks that have found nothing. */
+/** One row names the checks that have found nothing. Each trial alert keeps a row of its own. */
 function folded(findings: Findings): Findings {
-  const bad = findings.filter(({ level }) => level !== 'good');
+  const shown = findings.filter(({ level, check }) => level !== 'good' || check === NOTIFICATIONS);
   const checksOf = (some: Findings) => new Set(some.map(({ check }) => check));
-  const good = [...checksOf(findings)].filter((check) => !checksOf(bad).has(check));
-  if (good.length === 0) return bad;
-  return [...bad, findingsOf(counted(good.length, 'check')).good(good.join(', '))];
+  const good = [...checksOf(findings)].filter((check) => !checksOf(shown).has(check));
+  if (good.length === 0) return shown;
+  return [...shown, findingsOf(counted(good.length, 'check')).good(good.join(', '))];
 }
 
 /** Prints the worst findings first. */

@@ -40,7 +40,11 @@ export class Questions {
   }
 
   /** `to` may be this node. @throws {HoldfastError} NODE_UNANSWERED */
-  async ask<Q extends Question>(to: NodeId, question: Q): Promise<OfKind<Reply, Q['kind']>> {
+  async ask<Q extends Question>(
+    to: NodeId,
+    question: Q,
+    timeoutMs = REPLY_LIMIT_MS,
+  ): Promise<OfKind<Reply, Q['kind']>> {
     const { clock, mesh, node } = this.#ports;
     const from = node.config.node;
     const requestId = ++this.#lastRequestId;
@@ -52,7 +56,7 @@ export class Questions {
     };
     const reply = await withDeadline({
       clock,
-      timeoutMs: REPLY_LIMIT_MS,
+      timeoutMs,
       work: () => (to === from ? this.#answer(question) : new Promise<Reply>(send)),
       late: () => failed('no answer in time'),
     });

@@ -16,7 +16,8 @@ export const OPERATOR = {
   },
   NOTIFICATION_FAILED: {
     cause: 'the daemon could not deliver a notification',
-    remedy: 'check the receiver that the log names; the daemon retries for an hour',
+    remedy:
+      'repair the receiver, or correct `notifications:` and restart the daemon; then run `holdfast doctor --notify`',
   },
   NOTIFICATION_REFUSED: {
     cause: 'the receiver rejected a notification permanently',

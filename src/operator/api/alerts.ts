@@ -33,6 +33,7 @@ import type {
   Verdict,
   VolumeStatus,
 } from './operator.ts';
+import { receiverAlerts } from './receiver-alerts.ts';
 
 type Facts = Omit<ClusterStatus, 'verdict'>;
 
@@ -56,6 +57,7 @@ export function verdictOf(status: Facts): Verdict {
     ...(quorate ? groups.flatMap((group) => groupAlerts(group, status)) : []),
     ...(quorate ? groups.flatMap((group) => redundancyAlerts(group)) : []),
     ...(quorate ? groups.flatMap(repairAlerts) : []),
+    ...members.flatMap(receiverAlerts),
   ].sort((a, b) => Number(b.level === 'critical') - Number(a.level === 'critical'));
   const served = servedText(status);
   // In an outage, `served` already says what is critical.

@@ -241,6 +241,11 @@ export const OPERATIONS = {
       'Tries whether encrypted packets pass to each node that shares a mirror or a volume with this one',
     data: 'EncryptionTrial[]',
   },
+  tryNotifications: {
+    route: 'POST /v1/notification-trial',
+    summary: 'Has every member send a trial alert to each of its receivers',
+    data: 'NotificationTrial[]',
+  },
   // A program may print a password. Only admins may POST.
   output: {
     route: 'POST /v1/groups/{group}/output',

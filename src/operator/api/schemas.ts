@@ -16,10 +16,15 @@ import {
 import { groupDefinitionSchema } from '../../cluster/definition.ts';
 import * as state from '../../cluster/state.ts';
 import { timeoutsSchema } from '../../cluster/timing.ts';
-import { lapsesSchema, ownerWaitSchema, waitTimeSchema } from '../../detector/heartbeat.ts';
+import {
+  lapsesSchema,
+  ownerWaitSchema,
+  receiverReportSchema,
+  waitTimeSchema,
+} from '../../detector/heartbeat.ts';
 import { PHASES } from '../../lib/phases.ts';
 import { counter, epoch, fields, name, table } from '../../lib/schema.ts';
-import { diskSchema, growthFields, outputFields } from '../../mesh/question.ts';
+import { diskSchema, growthFields, outputFields, trialResultsSchema } from '../../mesh/question.ts';
 import { LOG_PROBLEMS } from '../../raft/log-store.ts';
 
 const text = z.string();
@@ -72,6 +77,9 @@ const memberStatus = fields({
   exposed: text
     .optional()
     .describe('a path through which a user other than root can change its configuration or data'),
+  receivers: receiverReportSchema
+    .optional()
+    .describe('of its notifications; missing: none is known to fail'),
   leftovers: list(fields({ group: name, resource: name }))
     .optional()
     .describe('optional resources that could not be stopped there, and may still run'),
@@ -415,6 +423,13 @@ const encryptionTrial = fields({
 });
 export type EncryptionTrial = z.infer<typeof encryptionTrial>;
 
+const notificationTrial = fields({
+  node: name,
+  receivers: trialResultsSchema,
+  problem: text.nullable().describe('why the node has not answered'),
+});
+export type NotificationTrial = z.infer<typeof notificationTrial>;
+
 const outputPiece = fields(outputFields);
 export type OutputPiece = z.infer<typeof outputPiece>;
 
@@ -552,6 +567,7 @@ export const SCHEMAS = {
   Explanation: explanation,
   NodeDisks: nodeDisks,
   EncryptionTrial: encryptionTrial,
+  NotificationTrial: notificationTrial,
   OutputPiece: outputPiece,
   GrowAnswer: growAnswer,
   MirrorAnswer: mirrorAnswer,

@@ -151,6 +151,10 @@ function showNode(gauge: Gauges, status: ClusterStatus, appliedIndex: number): v
       for (const state of LINK_STATES)
         link.set({ node, interconnect, state }, Number(state === now));
   }
+  const receiverHelp = '1 for each receiver to which the node cannot send its notifications';
+  const failing = gauge('receiver_failing', receiverHelp, 'node', 'receiver');
+  for (const { node, receivers } of status.members)
+    for (const { receiver } of receivers?.failing ?? []) failing.set({ node, receiver }, 1);
   const alertHelp = '1 for each subject that `holdfast status` shows an alert for';
   const alert = gauge('danger', alertHelp, 'level', 'kind', 'name', 'planned');
   for (const { level, kind, name, isPlanned = false } of status.verdict.dangers)

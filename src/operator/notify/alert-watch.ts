@@ -10,6 +10,7 @@
 
 import type { Millis } from '../../lib/ids.ts';
 import type { Alert, ClusterStatus } from '../api/operator.ts';
+import { tellsForLeader } from '../api/receiver-alerts.ts';
 
 /** Alerts of one level that have begun, or that have ended. `dangers` is never empty. */
 export type AlertReport = {
@@ -133,8 +134,9 @@ function end(watched: Watched, now: Millis): Alert {
 }
 
 /** A node without a majority tells no warning: it may be cut off itself, while the others are well. */
-function isSpeaker({ node, quorate, leader, members }: ClusterStatus): (alert: Alert) => boolean {
-  if (quorate) return () => leader === node;
+function isSpeaker(status: ClusterStatus): (alert: Alert) => boolean {
+  const { node, quorate, leader, members } = status;
+  if (quorate) return (alert) => leader === node || tellsForLeader(status, alert);
   const isFirst = !members.some((other) => other.state === 'alive' && other.node < node);
   return ({ level }) => isFirst && level === 'critical';
 }

@@ -6,12 +6,16 @@
  * each node also looks at its status regularly, and `alert-watch.ts` decides which alerts it tells.
  */
 
+import { MOST_FAILING_RECEIVERS, type ReceiverReport } from '../../detector/heartbeat.ts';
 import type { AlarmClock } from '../../lib/clock.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
-import type { ClusterEvent, ClusterStatus } from '../api/operator.ts';
+import { withDeadline } from '../../linux/deadline.ts';
+import type { ClusterEvent, ClusterStatus, NotificationTrial } from '../api/operator.ts';
 import { AlertWatch, LOOK_EVERY_MS } from './alert-watch.ts';
 import { type Notification, notificationOf, notificationOfAlerts } from './notification.ts';
 import { Outbox, type Receiver } from './outbox.ts';
+import { type Origin, reminderOf, trialOf } from './own-notifications.ts';
+import { lateText } from './receivers.ts';
 
 export type NotifierOptions = {
   readonly cluster: string;
@@ -27,6 +31,8 @@ export type NotifierOptions = {
 
 export const PAST_MS: Millis = 10_000;
 export const REPEATED_MS: Millis = 30_000;
+/** A webhook has failed by then. A slower command goes on, and only its failure shows later, as an alert. */
+export const TRIAL_LIMIT_MS: Millis = 11_000;
 const MOST_RECENT = 256;
 
 export class Notifier {
@@ -34,6 +40,7 @@ export class Notifier {
   readonly #outboxes: readonly Outbox[];
   readonly #alerts = new AlertWatch();
   #startedMs: Millis = 0;
+  #incarnation = 0;
   #leads = false;
   #isBroken = false;
   #recent: { readonly notification: Notification; readonly heardMs: Millis }[] = [];
@@ -48,6 +55,7 @@ export class Notifier {
           receiver,
           clock: options.clock,
           failed: (notification, error) => options.failed(receiver.name, notification, error),
+          reminder: () => reminderOf(this.#origin()),
         }),
     );
   }
@@ -57,7 +65,9 @@ export class Notifier {
     // A status takes time with many groups.
     if (receivers.length === 0) return;
     this.#startedMs = clock.now();
-    this.#leads = status().leader === node;
+    const { leader, incarnation } = status();
+    this.#leads = leader === node;
+    this.#incarnation = incarnation;
     this.#unsubscribe = subscribe((event) => this.#heard(event));
     this.#stopLooking = clock.alarm(PAST_MS, () => this.#look());
   }
@@ -66,6 +76,39 @@ export class Notifier {
     this.#unsubscribe();
     this.#stopLooking();
     for (const outbox of this.#outboxes) outbox.stop();
+  }
+
+  /** For the status and each heartbeat. Null: no receiver fails. */
+  report(): ReceiverReport | null {
+    const failing = this.#outboxes.flatMap(({ receiver, failure }) =>
+      failure === null ? [] : { receiver: receiver.name, detail: failure },
+    );
+    if (failing.length === 0) return null;
+    const working = this.#outboxes.filter(
+      ({ receiver, failure }) => failure === null && receiver.least !== 'critical',
+    );
+    return { failing: failing.slice(0, MOST_FAILING_RECEIVERS), working: working.length };
+  }
+
+  /** Sends a trial alert to each receiver of this node. Never rejects. */
+  trial(): Promise<NotificationTrial['receivers']> {
+    const { clock } = this.#options;
+    const notification = trialOf(this.#origin());
+    const results = this.#outboxes.map(async (outbox) => {
+      const detail = await withDeadline({
+        clock,
+        timeoutMs: TRIAL_LIMIT_MS,
+        work: () => outbox.tryOnce(notification),
+        late: () => lateText(TRIAL_LIMIT_MS),
+      });
+      return { receiver: outbox.receiver.name, detail };
+    });
+    return Promise.all(results);
+  }
+
+  #origin(): Origin {
+    const { cluster, node: from, clock } = this.#options;
+    return { cluster, from, incarnation: this.#incarnation, nowMs: clock.now() };
   }
 
   /** All nodes look at the same state. So an exception here would end all daemons at once. */

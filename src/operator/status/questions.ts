@@ -8,6 +8,7 @@ import { answer, askNode, type Operation, READ_LIMIT_MS, stateOf, viewOf } from 
 import { outagesByEpoch } from '../explain/periods.ts';
 import { encryptionTrials } from './encryption-trials.ts';
 import { newestEntries } from './newest-entries.ts';
+import { notificationTrials } from './notification-trials.ts';
 import { clusterStatus } from './status.ts';
 import { witnessStatus } from './witness-status.ts';
 
@@ -61,6 +62,9 @@ export const disks: Operation<'disks'> = async ({ runtime }) => {
 
 export const tryEncryption: Operation<'tryEncryption'> = async ({ runtime }) =>
   answer(runtime, await encryptionTrials(runtime));
+
+export const tryNotifications: Operation<'tryNotifications'> = async ({ runtime }) =>
+  answer(runtime, await notificationTrials(runtime));
 
 export const output: Operation<'output'> = async ({ runtime }, { node, ...place }) => {
   if (memberOf(stateOf(runtime), node) === null) throw new HoldfastError('UNKNOWN_NODE', { node });

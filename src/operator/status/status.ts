@@ -193,8 +193,10 @@ function memberStatus(
     .flatMap(({ interconnect }) => world.mesh.greeting?.(node, interconnect)?.release ?? []);
   const left = self ? agents.leftovers() : (seen?.leftovers ?? []);
   const exposed = self ? world.ownFiles?.exposed : seen?.exposed;
+  const receivers = self ? world.failingReceivers?.() : seen?.receivers;
   return {
     ...member,
+    ...(receivers && state === 'alive' && { receivers }),
     ...(exposed && state === 'alive' && { exposed }),
     ...(left.length > 0 && state === 'alive' && { leftovers: left }),
     reboot: driver.replica.state.members[node]?.reboot?.step,

@@ -246,6 +246,11 @@ export class FakeDaemon implements Daemon {
     return this.#answer([{ node: 'node3', disks: [disk], problem: null }]);
   }
 
+  tryNotifications(): ReturnType<Daemon['tryNotifications']> {
+    const receivers = [{ receiver: 'receiver 1 (syslog)', detail: null }];
+    return this.#answer([{ node: 'node2', receivers, problem: null }]);
+  }
+
   tryEncryption(): ReturnType<Daemon['tryEncryption']> {
     return this.#answer([{ node: 'node2', interconnect: 'red', problem: null }]);
   }

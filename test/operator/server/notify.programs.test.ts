@@ -108,7 +108,8 @@ describe('an outbox', () => {
           delivered.push(text);
         },
       },
-      failed: ({ id }) => given.push(id),
+      failed: ({ id }) => id !== 'lab/0' && given.push(id),
+      reminder: () => notification(0),
     });
   });
 

@@ -87,9 +87,11 @@ export class Liveness {
     const mirrors = this.#sources.mirrors().slice(0, MOST_MIRROR_REPORTS);
     const leftovers = this.#sources.leftovers().slice(0, MOST_LEFTOVERS);
     const exposed = this.#ports.ownFiles?.exposed;
+    const receivers = this.#ports.failingReceivers?.();
     const heartbeat = {
       ...signed,
       ...(exposed && { exposed }),
+      ...(receivers && { receivers }),
       ...(leftovers.length > 0 && { leftovers }),
       ...(ownerWaits.length > 0 && { ownerWaits }),
       ...(mirrors.length > 0 && { mirrors }),
