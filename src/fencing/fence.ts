@@ -8,7 +8,7 @@
  * It does not prove that the node is idle (`idle-proof.ts`). Reference: src/fencing/README.md.
  */
 import type { Clock } from '../lib/clock.ts';
-import { HoldfastError } from '../lib/error.ts';
+import { detailOf, HoldfastError } from '../lib/error.ts';
 import type { Millis } from '../lib/ids.ts';
 import type { ProblemCode } from '../lib/problems.ts';
 import { failure, type Result, success } from '../lib/result.ts';
@@ -112,7 +112,7 @@ export class Fence {
         return await this.#attempt(options);
       } catch (error) {
         if (!(error instanceof HoldfastError)) throw error;
-        return failed(error.code, error.message);
+        return failed(error.code, detailOf(error));
       }
     });
   }

@@ -56,6 +56,17 @@ export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
+/**
+ * The text that follows an error's code, so it does not repeat the code. A sentence of its own stands alone, because
+ * with the cause before it, `status` would have no space left for it.
+ */
+export function detailOf(error: unknown): string {
+  if (!(error instanceof HoldfastError)) return messageOf(error);
+  const { detail, ...facts } = error.context;
+  if (typeof detail === 'string' && Object.keys(facts).length === 0) return detail;
+  return error.message.slice(`${error.code}: `.length);
+}
+
 function describe(context: Readonly<Record<string, unknown>>): string {
   const facts = Object.entries(context).map(([key, value]) => `${key}=${plain(value)}`);
   return facts.length === 0 ? '' : ` (${facts.join(', ')})`;

@@ -3,7 +3,7 @@
  *
  * Reference: OCF Resource Agent API 1.1, "exit status codes".
  */
-import { HoldfastError } from '../lib/error.ts';
+import { detailOf, HoldfastError } from '../lib/error.ts';
 import type { ProblemCode } from '../lib/problems.ts';
 import { NOT_RUNNING, type OcfStatus, OK, type Outcome } from './agent.ts';
 
@@ -75,12 +75,6 @@ export function outcomeOfError(error: unknown): Outcome {
     ...failed(error.code, detailOf(error)),
     ...(typeof missing === 'string' && { missing }),
   };
-}
-
-/** A sentence of its own stands alone. With code and cause before it, `status` would have no space left for it. */
-function detailOf({ context, message }: HoldfastError): string {
-  const { detail, ...facts } = context;
-  return typeof detail === 'string' && Object.keys(facts).length === 0 ? detail : message;
 }
 
 export function noProgram(program: string): Outcome {

@@ -7,7 +7,7 @@
  */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import type { Clock } from '../../lib/clock.ts';
-import { HoldfastError, hasCode } from '../../lib/error.ts';
+import { detailOf, HoldfastError, hasCode } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { pollUntil } from '../../linux/deadline.ts';
 import { Gfs2, holdDlmMonitor } from '../../linux/disk/gfs2.ts';
@@ -289,8 +289,8 @@ export class Gfs2Mount {
   fail(error: unknown): void {
     if (this.#state === 'ended') return;
     this.close();
-    const { code, message } = error instanceof HoldfastError ? error : broken(String(error));
-    this.#options.notify({ kind: 'broken', code, detail: message });
+    const known = error instanceof HoldfastError ? error : broken(String(error));
+    this.#options.notify({ kind: 'broken', code: known.code, detail: detailOf(known) });
   }
 
   get #isRecovered(): boolean {

@@ -1,7 +1,7 @@
 /** What the mirrors of a node need from the runtime. */
 import type { Applied } from '../../../cluster/apply/apply.ts';
 import type { Command } from '../../../cluster/command.ts';
-import { HoldfastError } from '../../../lib/error.ts';
+import { detailOf, HoldfastError } from '../../../lib/error.ts';
 import type { Interconnect, Millis, NodeId } from '../../../lib/ids.ts';
 import type { Question, Reply } from '../../../mesh/question.ts';
 import type { MirrorProblem } from '../../../mirror/leg-state.ts';
@@ -45,5 +45,5 @@ export function waysTo(
 export function problemOf(error: unknown): MirrorProblem {
   if (!(error instanceof HoldfastError)) throw error;
   const { detail } = error.context;
-  return { code: error.code, detail: typeof detail === 'string' ? detail : error.message };
+  return { code: error.code, detail: typeof detail === 'string' ? detail : detailOf(error) };
 }

@@ -1,6 +1,6 @@
 /** Calls a resource agent with a deadline. A missing agent, a timeout and an exception become outcomes. */
 import type { Clock } from '../../../lib/clock.ts';
-import { HoldfastError } from '../../../lib/error.ts';
+import { detailOf, HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import { withDeadline } from '../../../linux/deadline.ts';
 import type { Outcome, ResourceAgent } from '../../../resources/agent.ts';
@@ -37,7 +37,7 @@ export async function callAgent(
       late: () => late ?? failed('MONITOR_TIMED_OUT', `no answer within ${timeoutMs} ms`),
     });
   } catch (error) {
-    if (error instanceof HoldfastError) return failed(error.code, error.message);
+    if (error instanceof HoldfastError) return failed(error.code, detailOf(error));
     return failed('INTERNAL', String(error));
   }
 }

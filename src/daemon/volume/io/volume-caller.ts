@@ -3,7 +3,7 @@
  * call for that volume still waits until the late one has really ended.
  */
 import { WITHDRAWN } from '../../../lib/clock.ts';
-import { HoldfastError, messageOf } from '../../../lib/error.ts';
+import { detailOf, HoldfastError, messageOf } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import { STORAGE_PAUSE_MS } from '../../../lib/storage-pause.ts';
 import { withDeadline } from '../../../linux/deadline.ts';
@@ -46,7 +46,7 @@ export class VolumeCaller {
     } catch (error) {
       failure = {
         code: error instanceof HoldfastError ? error.code : 'INTERNAL',
-        detail: messageOf(error),
+        detail: detailOf(error),
       };
     }
     const { post } = this.#ports;

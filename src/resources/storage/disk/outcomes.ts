@@ -14,7 +14,7 @@ import {
 import type { NotIdle } from '../../../fencing/idle-proof.ts';
 import { formatKey, isOurs, unissuedAmong, unpackKey } from '../../../fencing/protocol/key.ts';
 import type { Clock } from '../../../lib/clock.ts';
-import { HoldfastError } from '../../../lib/error.ts';
+import { detailOf, HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import type { ProblemCode } from '../../../lib/problems.ts';
 import { withDeadline } from '../../../linux/deadline.ts';
@@ -107,7 +107,7 @@ export async function guarded(signal: AbortSignal, work: () => Promise<Outcome>)
     if (!(error instanceof HoldfastError)) throw error;
     if (signal.aborted) return LATE;
     const status = error.code === 'COMMAND_NOT_FOUND' ? 5 : 1;
-    return { status, code: error.code, detail: error.message };
+    return { status, code: error.code, detail: detailOf(error) };
   }
 }
 
