@@ -72,7 +72,7 @@ async function readSnapshot(file: string): Promise<Answer<ClusterSnapshot>> {
 
 function renderPlan(
   terminal: Terminal,
-  { steps, waiting, owners, mounts = {}, noQuorum }: WhatIf,
+  { summary, steps, waiting, owners, mounts = {}, noQuorum }: WhatIf,
 ): readonly string[] {
   if (noQuorum !== '') return [paint(terminal, 'red', noQuorum)];
   const lines = steps.flatMap(({ what, why, nodes }, at) => [
@@ -91,7 +91,8 @@ function renderPlan(
     ...Object.entries(owners).map(([group, owner]) => `${group}: ${owner ?? nowhere}`),
   ];
   return [
-    ...(lines.length === 0 ? ['nothing would happen'] : lines),
+    paint(terminal, Object.values(owners).includes(null) ? 'red' : null, summary),
+    ...lines,
     ...waits,
     '',
     'in the end:',

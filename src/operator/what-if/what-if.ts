@@ -26,6 +26,7 @@ import { SERVERS_WITH_WITNESS } from '../../planner/voters/plan-witness.ts';
 import { reasonText } from '../explain/entry.ts';
 import { outdateLegs } from './replicas.ts';
 import { type BadScenario, causeText, parseScenario, type Supposed, suppose } from './scenarios.ts';
+import { summaryOf } from './summary.ts';
 import { volumeCommands, volumeStep, withMembersObeying } from './volumes.ts';
 
 /** Everything that the answer depends on; plain data, so that it can be kept and asked later. */
@@ -50,6 +51,8 @@ export type Step = {
 };
 
 export type WhatIf = {
+  /** One line: what the clients would experience. */
+  readonly summary: string;
   readonly steps: readonly Step[];
   readonly waiting: readonly Omit<Waiting, 'untilMs'>[];
   /** Where each group would be in the end; null: nowhere. */
@@ -88,7 +91,7 @@ export function whatIf(
   const noQuorum = quorumOf(supposed);
   if (noQuorum !== '') {
     const owners = mapValues(supposed.state.groups, () => null);
-    return success({ steps: [], waiting: [], owners, noQuorum });
+    return success({ summary: noQuorum, steps: [], waiting: [], owners, noQuorum });
   }
   return success({ ...unfold(snapshot, supposed), noQuorum: '' });
 }
@@ -141,10 +144,20 @@ function unfold(snapshot: ClusterSnapshot, start: Supposed): Omit<WhatIf, 'noQuo
     definition.volume,
     members.map(({ node }) => node).sort(),
   ]);
+  // The log keeps a dead owner until another node takes its group.
+  const owners = mapValues(state.groups, ({ owner }) =>
+    owner === null || view.nodes[owner]?.state === 'dead' ? null : owner,
+  );
   return {
+    summary: summaryOf({
+      before: snapshot.state,
+      after: state,
+      owners,
+      hasSteps: steps.length > 0,
+    }),
     steps,
     waiting,
-    owners: mapValues(state.groups, ({ owner }) => owner),
+    owners,
     ...(mounts.length > 0 && { mounts: Object.fromEntries(mounts) }),
   };
 }

@@ -293,7 +293,7 @@ describe('a command', () => {
 
 it.each([
   ['n2', redundant],
-  ['n1', n2Stale],
+  [null, n2Stale],
 ])(
   'cluster plan leaves the group of a dead owner with %s, also for a read-only user',
   (owner, state) => {

@@ -39,6 +39,26 @@ function told(of: ClusterSnapshot, ...texts: readonly string[]) {
   };
 }
 
+describe('the first line of a plan', () => {
+  test.each([
+    [[], 'nothing would happen'],
+    [['n2 dies'], 'db would be served again after an unplanned outage'],
+    [['group db fails'], 'db would be served again after an unplanned outage'],
+    [['db moves to n3'], 'db would be served again after a planned interruption'],
+    [['group db stops'], 'db would be stopped on purpose'],
+    [['n2 dies', 'n3 dies'], expect.stringContaining('nothing is served')],
+  ])('if %j, says what the clients experience', (texts, summary) => {
+    expect(whatIf(snapshot(), texts)).toMatchObject({ value: { summary } });
+  });
+
+  test('names a group that no node can take, and its dead owner does not count as its place', () => {
+    const unfit = { ...seen, n1: alive({ ...runs(1), eligible: [] }), n3: alive({ eligible: [] }) };
+    expect(whatIf(snapshot(both, unfit), ['n2 dies'])).toMatchObject({
+      value: { summary: 'db would not be served', steps: [], owners: { web: 'n1', db: null } },
+    });
+  });
+});
+
 describe('what would happen', () => {
   test('as it is: nothing', () => {
     expect(told(snapshot())).toEqual({
