@@ -14,7 +14,13 @@ import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { renderFaults } from '../render/faults.ts';
 import { paint, type Terminal } from '../render/terminal.ts';
 import { awaitResult, type WaitOptions } from './await-result.ts';
-import { type Goal, groupsFollowFile, groupsVanish, unlessRefused } from './goals.ts';
+import {
+  type Goal,
+  groupsFollowFile,
+  groupsVanish,
+  keepingDefinitions,
+  unlessRefused,
+} from './goals.ts';
 import { waitFor } from './wait-for.ts';
 
 export type ApplyOptions = WaitOptions & {
@@ -129,12 +135,18 @@ async function make(
   const gone = changes.filter(({ subject, what }) => subject === 'group' && what === 'delete');
   const edited = changes.flatMap(({ name, edit }) => (edit === undefined ? [] : name));
   const defined = changes.flatMap(({ subject, name }) => (subject === 'group' ? name : []));
+  const redefined = changes.flatMap(({ subject, name, what }) =>
+    subject === 'group' && what === 'change' ? name : [],
+  );
   const follows = groups.filter((group) => !unready.includes(group));
   const next = unready.map(
     (group) => `${group} waits for its mirror; next: holdfast mirror create ${group}`,
   );
   const goal: Goal = (status) => [
-    ...unlessRefused(defined, groupsFollowFile(follows, edited))(status),
+    ...keepingDefinitions(
+      redefined,
+      unlessRefused(defined, groupsFollowFile(follows, edited)),
+    )(status),
     ...groupsVanish(gone.map(({ name }) => name))(status),
   ];
   if (changes.length === 0) {

@@ -112,6 +112,25 @@ export function unlessRefused(defined: readonly string[], goal: Goal): Goal {
   };
 }
 
+/** Says that a failed group keeps the definition that this command has given it. An edit in place says that itself. */
+export function keepingDefinitions(redefined: readonly string[], goal: Goal): Goal {
+  return (status) =>
+    goal(status).map((progress) => {
+      const { name, state, text } = progress;
+      const group = status.groups.find((candidate) => candidate.group === name);
+      const isTold = group?.edit?.failure || /rolled back|keeps the new definition/.test(text);
+      if (state !== 'failed' || !redefined.includes(name) || isTold) return progress;
+      return {
+        ...progress,
+        text: `${text}\n    ${name} keeps the new definition\n    ${wayBack(name)}`,
+      };
+    });
+}
+
+function wayBack(group: string): string {
+  return `correct the file; if the old program can still read the data, \`holdfast apply --rollback ${group}\` returns to it`;
+}
+
 function goalOfGroup(
   name: string,
   judge: (status: ClusterStatus, group: GroupStatus) => Progress,
@@ -166,7 +185,7 @@ function adviceOnNewPrograms({ group: name, edit }: GroupStatus): readonly strin
   const changed = edit.newPrograms.join(' and ');
   return [
     `the change of ${changed} is not rolled back, because a new program may have converted the data`,
-    `correct the file; if the old program can still read the data, \`holdfast apply --rollback ${name}\` returns to it`,
+    wayBack(name),
   ];
 }
 

@@ -5,7 +5,7 @@
 
 import { durationText } from '../../lib/duration.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
-import { conditionText, mtuMismatches } from '../../operator/api/alerts.ts';
+import { conditionText, mtuMismatches, votesOf } from '../../operator/api/alerts.ts';
 import type {
   Alert,
   Answer,
@@ -56,6 +56,7 @@ export function renderStatus(terminal: Terminal, answer: Answer<ClusterStatus>):
     ...renderStaleness(bounded(terminal), answer),
     ...prose(terminal, headline(verdict), LEVEL_STYLES[verdict.level]),
     ...renderAlerts(terminal, verdict.dangers),
+    ...quorumAdvice(answer.data).flatMap((text) => prose(terminal, `  to do: ${text}`)),
     ...(logProblem ? prose(terminal, `  to do: ${PROBLEMS[logProblem].remedy}`) : []),
     ...(mtuMismatches(members).size > 0
       ? prose(terminal, `  to do: ${PROBLEMS.MTU_MISMATCH.remedy}`)
@@ -71,6 +72,15 @@ export function renderStatus(terminal: Terminal, answer: Answer<ClusterStatus>):
       ? []
       : ['', ...renderGroups(terminal, groups, verdict.dangers)]),
   ];
+}
+
+/** A recovery would be the wrong advice during an election, and for a node that is new or removed. */
+function quorumAdvice(status: ClusterStatus): readonly string[] {
+  const code = waitCodeOf(status);
+  if (code === 'WITNESS_AHEAD') return [PROBLEMS[code].remedy];
+  const { voters, heard } = votesOf(status);
+  const isLost = !status.quorate && code === '' && voters > 0 && 2 * heard <= voters;
+  return isLost ? [PROBLEMS.NO_QUORUM.remedy] : [];
 }
 
 function headline({ served, dangers }: Verdict): string {

@@ -41,15 +41,21 @@ export const CLI = {
   },
   RESTORE_NOT_FORCED: {
     cause: 'a restore abandons all old nodes, so it needs confirmation',
-    remedy: 'make sure that no old node can come back; then repeat the command with `--force`',
+    remedy:
+      'make sure that no old node can come back, because that would cause split-brain; ' +
+      'then repeat the command with `--force`',
   },
   RESTORE_NODE_RUNS: {
     cause: 'something responds at the address of an old node, so the old cluster may still exist',
-    remedy: 'use `holdfast cluster recover` on that node, or power it off permanently',
+    remedy:
+      'power that node off permanently; or run `holdfast cluster recover` on it instead of the restore, ' +
+      'which causes split-brain if other old nodes still run',
   },
   RECOVER_NOT_FORCED: {
     cause: 'recovery discards changes that only the lost members had, so it needs confirmation',
-    remedy: 'check the statements above; repeat the command with `--force` if all are true',
+    remedy:
+      'check the statements above; repeat the command with `--force` if all are true. ' +
+      'A lost member that still runs would cause split-brain',
   },
   CONVERSION_NODE_RUNS: {
     cause: 'something responds at the address of a node that must be stopped for the conversion',

@@ -9,7 +9,9 @@ export const CLUSTER = {
   NO_QUORUM: {
     cause: 'this node cannot reach a majority of the voters',
     remedy:
-      'bring back members or interconnects; to prevent split-brain, the cluster serves only while it has quorum',
+      'bring back members or interconnects; only if most nodes are lost for good, ' +
+      'run `holdfast cluster recover` on a survivor. That discards what only they knew, ' +
+      'and causes split-brain if they still run',
   },
   TOO_MANY_UNCOMMITTED: {
     cause: 'the leader has too many uncommitted proposals',
@@ -53,7 +55,9 @@ export const CLUSTER = {
   },
   MEMBER_EXISTS: {
     cause: 'another member already has this name, peer id or address',
-    remedy: 'remove that member first, or give the new one its own name and addresses',
+    remedy:
+      'give a new machine its own name and addresses; if it is that member, reinstalled or replaced, ' +
+      'run `holdfast invite --replace NAME`, which shuts the old installation out for good',
   },
   NUMBER_USED: {
     cause: 'this member number was used before, and reservation keys contain the number',
@@ -150,11 +154,15 @@ export const CLUSTER = {
   },
   CORRUPT_ENTRY: {
     cause: 'this version cannot read an entry of the log',
-    remedy: 'run the same version on all nodes; if they already do, replace this data directory',
+    remedy:
+      'run the same version on all nodes; if they already do, run `holdfast invite --replace NAME` on a member, ' +
+      'and `holdfast join --replace NAME` here',
   },
   CORRUPT_SNAPSHOT: {
     cause: 'this version cannot read the saved cluster state',
-    remedy: 'run the same version on all nodes; if they already do, replace this data directory',
+    remedy:
+      'run the same version on all nodes; if they already do, run `holdfast invite --replace NAME` on a member, ' +
+      'and `holdfast join --replace NAME` here',
   },
   FEATURE_LEVEL_LOW: {
     cause: 'a member may still run an older release that does not support this command or key',

@@ -12,7 +12,10 @@ export const DAEMON = {
   },
   DATA_DIRECTORY_USED: {
     cause: 'the data directory already contains the log of another node or an earlier installation',
-    remedy: 'use an empty directory; a joining node starts with a new key and no log',
+    remedy:
+      'use an empty directory, because a joining node starts with a new key and no log; ' +
+      'to bring a member back on the same machine, run `holdfast invite --replace NAME` on a member, ' +
+      'and `holdfast join --replace NAME` here',
   },
   DATABASE_CORRUPT: {
     cause:
@@ -46,7 +49,9 @@ export const DAEMON = {
     cause:
       'the node has lost writes: its disk was rolled back to a snapshot, or a clone of it has run elsewhere',
     remedy:
-      'use `holdfast invite --replace NAME`, then `join --replace NAME`; without quorum, `holdfast cluster recover`',
+      'stop its daemon, run `holdfast invite --replace NAME` on a member, ' +
+      'and `holdfast join --replace NAME` on the node; only if the majority is lost for good, ' +
+      'run `holdfast cluster recover`, which discards the decisions that this node lacks',
   },
   DUPLICATE_NODE: {
     cause:

@@ -5,12 +5,17 @@ export const FENCING = {
   FOREIGN_RESERVATION: {
     cause: 'the disk has a reservation key that does not belong to this cluster',
     remedy:
-      "if another cluster uses the disk, correct the disk's `identity`; if it is unused, run `holdfast disk release`",
+      "if another cluster uses the disk, correct the disk's `identity`; only if it is unused, " +
+      'run `holdfast disk release`, which lets every machine write to it. ' +
+      'Only if all nodes were rolled back to snapshots, run `holdfast cluster recover`, ' +
+      'which discards all other members',
   },
   STATE_ROLLED_BACK: {
     cause: 'the disk has a newer epoch than the cluster has ever committed',
     remedy:
-      'if a restored or recovered cluster runs, join it; if this log is an old copy, run `holdfast cluster recover`',
+      'if a restored or recovered cluster runs, join it; only if none does and this log is an old copy, ' +
+      'run `holdfast cluster recover`. That gives up all other members, ' +
+      'and takes the disks from any cluster that still runs',
   },
   TAKEOVER_SUPERSEDED: {
     cause: 'the disk has the key of a newer owner, so this node must not take it',
@@ -51,7 +56,8 @@ export const FENCING = {
   RESERVATION_TYPE_UNSUPPORTED: {
     cause: 'the reservation type does not suit the paths, or the disk is shared, as a volume is',
     remedy:
-      'use type 1 for one path and 5 for several; free a former volume with `holdfast disk release`',
+      'use type 1 for one path and 5 for several; once no machine mounts a former volume, ' +
+      'free it with `holdfast disk release`, which lets every machine write to it',
   },
   VOLUME_DISK_UNSUITABLE: {
     cause: 'a volume needs reservation type 7 and LOGICAL UNIT RESET, and this disk lacks one',
@@ -59,7 +65,9 @@ export const FENCING = {
   },
   VOLUME_DISK_RESERVED: {
     cause: 'the disk of the volume is reserved for a single owner',
-    remedy: 'if no group or other machine uses the disk, run `holdfast disk release`',
+    remedy:
+      'only if no group or other machine uses the disk, run `holdfast disk release`, ' +
+      'which lets every machine write to it',
   },
   VOLUME_KEY_NEWER: {
     cause: 'the disk of the volume has a key of an epoch that this node does not know yet',
@@ -75,15 +83,17 @@ export const FENCING = {
     cause:
       'a member shares an initiator name, NQN or host identifier with a present or former one, and cannot fence it',
     remedy:
-      'change /etc/iscsi/initiatorname.iscsi or /etc/nvme/host* on one and log in again; ' +
-      'or, if the other is removed and off for good, or is this same machine, run `holdfast member inherit NODE`',
+      'change /etc/iscsi/initiatorname.iscsi or /etc/nvme/host* on one and log in again; or, ' +
+      'if the other is removed and off for good, or is this same machine, run `holdfast member inherit NODE`. ' +
+      'If the other runs again, no fence stops its writes',
   },
   LATE_WRITES_POSSIBLE: {
     cause:
       'a write of an earlier owner may still be in flight, and the disk supports no reset that would abort it',
     remedy:
-      'let another node take the group; if none can, reboot or switch off its earlier owners, ' +
-      'wait two minutes, and run `holdfast cleanup GROUP --accept-late-writes`',
+      'let another node take the group; if none can, reboot or switch off its earlier owners, wait two minutes, ' +
+      'and run `holdfast cleanup GROUP --accept-late-writes`. Holdfast cannot check those steps, ' +
+      'and a late write can corrupt the data',
   },
   NO_LATE_WRITES: {
     cause: 'the last start of the group has not failed with LATE_WRITES_POSSIBLE',
@@ -166,7 +176,9 @@ export const FENCING = {
   },
   RELEASE_NOT_FORCED: {
     cause: 'the disk has reservation keys, and nothing was changed',
-    remedy: 'make sure that no former owner can come back and write, then add `--force`',
+    remedy:
+      'make sure that no former owner can come back and write, then add `--force`, ' +
+      'which lets every machine write to the disk',
   },
   RELEASE_OWNED: {
     cause: 'a group or a volume of this cluster uses the disk',
@@ -178,11 +190,14 @@ export const FENCING = {
   },
   DISK_NOT_EMPTY: {
     cause: 'the disk contains data that formatting would destroy',
-    remedy: 'check the output of `wipefs DEVICE`; add `--force` if you do not need the data',
+    remedy:
+      'check the output of `wipefs DEVICE`; if you do not need the data, add `--force`, which destroys them',
   },
   DISK_RESERVED: {
     cause: 'the disk has reservation keys, so a cluster is using it or has used it',
-    remedy: 'release it first: `holdfast disk release DEVICE`',
+    remedy:
+      'only if no cluster uses the disk any more, run `holdfast disk release DEVICE`, ' +
+      'which lets every machine write to it',
   },
   FORMAT_FAILED: {
     cause: 'the program that makes the file system failed',
@@ -210,6 +225,7 @@ export const FENCING = {
     cause:
       'power fencing (STONITH) failed: no fence device confirms that the former owner is powered off',
     remedy:
-      'start that node again; or power it off yourself, then run `holdfast member confirm-off NODE`',
+      'start that node again; or power it off yourself, then run `holdfast member confirm-off NODE`. ' +
+      'If it still runs, two nodes may then write to the same data',
   },
 } as const satisfies ProblemTable;

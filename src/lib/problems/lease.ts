@@ -6,7 +6,8 @@ export const LEASE = {
     cause:
       "the owner's lease was extended for a restart or a disarm, so no other node may take over the group",
     remedy:
-      'wait until the lease expires; if the machine really is powered off, run `holdfast member confirm-off NODE`',
+      'wait until the lease expires; if the machine really is powered off, run `holdfast member confirm-off NODE`. ' +
+      'If it still runs, two nodes may then answer on one address',
   },
   DISARM_UNCONFIRMED: {
     cause:

@@ -4,19 +4,28 @@ import type { ProblemTable } from './table.ts';
 export const MESH = {
   IDENTITY_UNREADABLE: {
     cause: 'the identity key of this node cannot be read or is not an Ed25519 key',
-    remedy: 'restore identity.key from a backup, or remove it and admit the node as a new member',
+    remedy:
+      'check the permissions of identity.key; if it is damaged, run `holdfast invite --replace NAME` on a member, ' +
+      'and `holdfast join --replace NAME` here. Never restore the whole data directory from a copy',
   },
   IDENTITY_MISSING: {
     cause: 'the data directory has no identity key, so this node cannot prove that it is a member',
-    remedy: 'correct the data directory; for a new member, run `holdfast member identity` first',
+    remedy:
+      'check that the data directory is correct and mounted; after a reinstallation, ' +
+      'run `holdfast invite --replace NAME` on a member, and `holdfast join --replace NAME` here, ' +
+      'which shuts the old key out for good. A new member runs `holdfast member identity` first',
   },
   IDENTITY_EXPOSED: {
     cause: 'other users of this machine can read the identity key and could impersonate this node',
-    remedy: 'give it mode 0600; replace the key and the member entry if it may have been copied',
+    remedy:
+      'give it mode 0600; if it may have been copied, get a new key: ' +
+      'run `holdfast invite --replace NAME` on a member, and `holdfast join --replace NAME` here',
   },
   IDENTITY_MISMATCH: {
     cause: 'the identity key in the data directory is not the one that the member list names',
-    remedy: 'correct the peer id in the member list, or use the data directory of this member',
+    remedy:
+      'use the data directory of this member, or correct the peer id in the member list; if its key is lost, ' +
+      'run `holdfast invite --replace NAME` on a member, and `holdfast join --replace NAME` here',
   },
   ADDRESS_INVALID: {
     cause: 'the address of an interconnect is missing or is not `host:port`',

@@ -5,17 +5,20 @@ export const MIRROR = {
   MIRROR_NOT_CREATED: {
     cause: 'the legs of this resource have no labels that the cluster knows',
     remedy:
-      'run `holdfast mirror create GROUP`; for former legs, `holdfast mirror trust GROUP NODE`',
+      'run `holdfast mirror create GROUP`; for former legs, ' +
+      'name the newest with `holdfast mirror trust GROUP NODE`, which overwrites the other one',
   },
   MIRROR_EXISTS: {
     cause: 'this mirror is created already, and nothing was changed',
     remedy:
-      '`holdfast mirror replace GROUP NODE` replaces one disk; if both are new, run `holdfast mirror delete GROUP`',
+      '`holdfast mirror replace GROUP NODE` replaces one disk; only if both are new, ' +
+      'run `holdfast mirror delete GROUP`, which discards the record of which leg is current',
   },
   MIRROR_DISK_HAS_DATA: {
     cause: 'the disk holds data, so it gets no label, and nothing was changed',
     remedy:
-      'check the path; if no mirror uses the disk, erase it with `dd if=/dev/zero of=DEVICE bs=1M count=4 conv=fsync`',
+      'check the path; if no mirror uses the disk, run `dd if=/dev/zero of=DEVICE bs=1M count=4 conv=fsync`, ' +
+      'which destroys its data',
   },
   MIRROR_DISK_IS_LEG: {
     cause:
@@ -36,7 +39,8 @@ export const MIRROR = {
   MIRROR_LEG_STALE: {
     cause: 'the leg of this node may lack acknowledged writes, so it must not serve',
     remedy:
-      'wait for the copy, or bring the current leg back; if that disk is lost, see `holdfast mirror trust --help`',
+      'wait for the copy, or bring the current leg back; if that disk is lost, see `holdfast mirror trust --help`, ' +
+      'which discards the writes that only it had',
   },
   MIRROR_LEG_INCOMPLETE: {
     cause: 'a copy to this leg has not ended, so it holds a mixture of old and new data',
@@ -55,7 +59,8 @@ export const MIRROR = {
   MIRROR_LEGS_DIFFER: {
     cause: 'a disk has lost or changed a write, or the disk of the standby cannot read a sector',
     remedy:
-      'check both disks and the data; `holdfast mirror verify GROUP --repair` keeps the leg of the owner',
+      'check both disks and the data; `holdfast mirror verify GROUP --repair` keeps the leg of the owner, ' +
+      'and overwrites the other one',
   },
   MIRROR_BAD_SECTOR: {
     cause: 'the disk of the owner cannot read a sector of its leg, so the comparison has ended',
@@ -74,12 +79,14 @@ export const MIRROR = {
   MIRROR_LEG_ROLLED_BACK: {
     cause: 'this leg is older than it has been, as after the restore of a snapshot',
     remedy:
-      'let the other leg serve, which overwrites this one; if both are old, run `holdfast mirror trust GROUP NODE`',
+      'let the other leg serve, which overwrites this one; if both are old, ' +
+      'run `holdfast mirror trust GROUP NODE`, which discards the writes that only the other leg has',
   },
   MIRROR_LEG_FAILED: {
     cause: 'the disk of this node has failed a request of the mirror',
     remedy:
-      'check the kernel log and the disk; replace it with `holdfast mirror replace GROUP NODE`',
+      'check the kernel log and the disk; replace it with `holdfast mirror replace GROUP NODE`. ' +
+      'If it has the only current leg, keep it, and copy it by hand as docs/mirror.md describes',
   },
   MIRROR_LEG_HANGS: {
     cause:
@@ -136,11 +143,14 @@ export const MIRROR = {
   MIRROR_LAST_LEG: {
     cause: 'the member has the only current leg of a mirror, so its removal would lose data',
     remedy:
-      'wait for the copy; for a lost system, use `holdfast invite --replace`; for a lost disk, `holdfast mirror trust`',
+      'wait for the copy; for a lost system, use `holdfast invite --replace`; for a lost disk, ' +
+      '`holdfast mirror trust`, which discards the writes that only that disk had',
   },
   MIRROR_NO_DISK: {
     cause: 'the mirror has only one leg, because no disk or directory of this node has its label',
-    remedy: 'empty the disk or the data directory, and run `holdfast mirror replace GROUP NODE`',
+    remedy:
+      'check that the right disk is attached and mounted; for a new leg, empty the disk or the data directory, ' +
+      'which destroys what it holds, and run `holdfast mirror replace GROUP NODE`',
   },
   MIRROR_DEVICE_OPEN: {
     cause:

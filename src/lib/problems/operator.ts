@@ -88,7 +88,8 @@ export const OPERATOR = {
     cause:
       'the cluster has accepted the command, but a group or volume did not reach the requested state',
     remedy:
-      'read `holdfast why NAME` and `holdfast logs GROUP`, and fix the cause; the detail names any rollback',
+      'read `holdfast why NAME` and `holdfast logs GROUP`, and fix the cause; the command stays in force, ' +
+      'unless the detail says that it is rolled back',
   },
   JOURNAL_UNREADABLE: {
     cause: "the daemon cannot read the output of a unit from systemd's journal",

@@ -114,7 +114,9 @@ export const PLANNER = {
   },
   NODE_DEAD: {
     cause: 'the node is unreachable on every interconnect (heartbeat network)',
-    remedy: 'check the power, the daemon and the interconnects of the node',
+    remedy:
+      'check the power, the daemon and the interconnects of the node; only if its system is lost, ' +
+      'run `holdfast invite --replace NODE`, which shuts the old installation out for good',
   },
   NODE_STANDBY: {
     cause: 'the node is in standby and runs no groups',

@@ -5,13 +5,16 @@ export const SERVERS = {
   SERVICE_DATA_MISSING: {
     cause: "the service's data is missing, and Holdfast initializes a data directory only once",
     remedy:
-      'bring the data back and run `holdfast cleanup GROUP`, or start over with `holdfast data accept GROUP --empty`',
+      'bring the data back and run `holdfast cleanup GROUP`; for a backup, ' +
+      'see "Restore a database" in docs/runbooks.md. `holdfast data accept GROUP --empty` starts over, ' +
+      'and clients then find none of their data',
     lasts: true,
   },
   SERVICE_DATA_DIFFERENT: {
     cause: 'the directory contains a different data set from the one that the service last ran on',
     remedy:
-      'check the disk and `directory`; after a restore or an upgrade, run `holdfast data accept GROUP`',
+      'check the disk and `directory`; only after a restore or an upgrade, run `holdfast data accept GROUP`. ' +
+      'Clients then miss every write that these data lack',
     lasts: true,
   },
   SERVICE_DATA_UNSUITABLE: {
@@ -42,7 +45,9 @@ export const SERVERS = {
   RESTART_UNSAFE: {
     cause:
       'the group still runs, but would stay down or lose data after a stop, so it does not move',
-    remedy: 'fix what `holdfast why GROUP` names; `holdfast stop GROUP` stops the group anyway',
+    remedy:
+      'fix what `holdfast why GROUP` names; `holdfast stop GROUP` stops the group anyway, ' +
+      'and it may then stay down or lose data',
   },
   SERVICE_RUNNING: {
     cause: 'the service is running, and its data can be replaced only while it is stopped',
@@ -57,13 +62,16 @@ export const SERVERS = {
   SERVICE_VERSION_UNFIT: {
     cause: "this node lacks the program or the version that the service's data requires",
     remedy:
-      'install that version; to upgrade the data, stop the service and run `holdfast data accept GROUP`',
+      'install that version; to upgrade the data, take a backup, ' +
+      'and follow "Upgrade a database to a new major version" in docs/runbooks.md',
   },
   SERVICE_COLLATION_DIFFERS: {
     cause:
       "this node sorts text by other rules than the database's indexes, so queries would miss rows",
     remedy:
-      'use a node with the same glibc and ICU, or run `holdfast data accept GROUP --collation NODE` and REINDEX',
+      'use a node with the same glibc and ICU; or stop the clients, ' +
+      'run `holdfast data accept GROUP --collation NODE`, move the group there and REINDEX. Until then, ' +
+      'queries miss rows; see docs/runbooks.md',
     lasts: true,
   },
   SERVICE_NEED_MISSING: {
@@ -89,6 +97,8 @@ export const SERVERS = {
   },
   RECOVERY_FAILED: {
     cause: 'the recovery command of an application failed, so the application does not start',
-    remedy: 'read its output in the log file of the application',
+    remedy:
+      'read its output with `holdfast logs GROUP`; to reach its files, ' +
+      'run `holdfast maintenance --group GROUP --up-to FILESYSTEM`',
   },
 } as const satisfies ProblemTable;

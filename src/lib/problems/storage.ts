@@ -16,14 +16,17 @@ export const STORAGE = {
   FILESYSTEM_FILLING: {
     cause: 'a shared file system has used 90 % or more of its blocks or its inodes',
     remedy:
-      'delete files on the owner, or enlarge the LUN and run `holdfast disk grow GROUP`; compare `df -h` and `df -i`',
+      'enlarge the LUN and run `holdfast disk grow GROUP`, or remove what you can spare on the owner. ' +
+      "Never delete a server's own files, such as pg_wal or a binary log, because that destroys its data; " +
+      'compare `df -h`, `df -i` and `du -x`',
   },
   FILESYSTEM_FULL: {
     cause:
       'a shared file system is full; a failover would not help, because every node sees the same disk',
     remedy:
-      'delete files on the owner, or enlarge the LUN and run `holdfast disk grow GROUP`; ' +
-      'a failed application then restarts automatically',
+      'enlarge the LUN and run `holdfast disk grow GROUP`, or remove what you can spare on the owner. ' +
+      "Never delete a server's own files, such as pg_wal or a binary log, because that destroys its data; " +
+      'a failed application restarts as soon as there is free space',
   },
   FILESYSTEM_GONE: {
     cause: 'Linux 6.13 removed ReiserFS, so current kernels cannot replay its journal',
@@ -117,7 +120,9 @@ export const STORAGE = {
   },
   PREPARE_FAILED: {
     cause: 'a program failed to create a storage layer, so the disks are only partly prepared',
-    remedy: 'correct what the message names, and repeat the command with `--force`',
+    remedy:
+      'correct what the message names, and repeat the command with `--force`, ' +
+      'which destroys all data on these disks',
   },
   FILESYSTEM_UUID_MISMATCH: {
     cause: 'the file system on the device has a different UUID from the one in the definition',
@@ -156,7 +161,8 @@ export const STORAGE = {
   FILESYSTEM_HAS_ERRORS: {
     cause: 'the kernel has found errors in an ext3 or ext4 file system, and fsck has not run since',
     remedy:
-      'run `holdfast stop GROUP`, then `e2fsck -f DEVICE` on the last owner; its log names the device',
+      'take a backup, because a repair may discard damaged files; run `holdfast stop GROUP`, ' +
+      'then `e2fsck -f DEVICE` on the last owner, whose log names the device',
   },
   FILESYSTEM_HUNG: {
     cause: 'a file system did not respond to its monitor in time',

@@ -51,7 +51,8 @@ export const VOLUME = {
   VOLUME_NEEDS_RESET: {
     cause: 'Linux 6.11 to 6.17 cannot unmount a volume after an expulsion',
     remedy:
-      'put the node in standby, run `systemctl reboot -ff` there, and put it online; or set `on-expulsion: reset`',
+      'put the node in standby, run `systemctl reboot -ff` there, which kills its programs without a stop, ' +
+      'and put it online; or set `on-expulsion: reset`',
   },
   VOLUME_MODULES_MISSING: {
     cause: 'a volume needs the kernel modules gfs2, dlm and configfs',

@@ -11,7 +11,8 @@ export const WITNESS = {
     cause:
       "the other server continued with the witness's vote, and this node is missing its latest log entries",
     remedy:
-      'bring back the other server or an interconnect; if it is lost for good, use `holdfast cluster recover`',
+      'bring back the other server or an interconnect; only if it is lost for good, ' +
+      'run `holdfast cluster recover`. That discards its latest decisions, and causes split-brain if it still runs',
   },
   WITNESS_RECORD_LOST: {
     cause: "the witness's record was erased, forged, replaced or rolled back to an older copy",
@@ -19,7 +20,8 @@ export const WITNESS = {
   },
   WITNESS_FOREIGN: {
     cause: 'the witness holds other data, or the record of another cluster',
-    remedy: "check the address; if the content is obsolete, zero the disk's first MiB",
+    remedy:
+      "check the address; only if the content is obsolete, zero the disk's first MiB, which destroys it",
   },
   WITNESS_DISK_SHARED: {
     cause: 'one disk cannot both be the witness and hold data',

@@ -16,9 +16,11 @@ const OF_DIRECTORIES: Remedies = {
   FILESYSTEM_FULL: MORE_SPACE,
   MIRROR_NOT_CREATED: 'run `holdfast mirror create GROUP`',
   MIRROR_NO_LEG: 'only the two nodes in `nodes` can run the group',
-  MIRROR_NO_DISK: 'empty the directory on that node, and run `holdfast mirror replace GROUP NODE`',
+  MIRROR_NO_DISK:
+    'empty the directory on that node, which destroys what it holds, and run `holdfast mirror replace GROUP NODE`',
   MIRROR_LEG_STALE:
-    'wait for the copy, or bring the current leg back; if it is lost, see `holdfast mirror trust --help`',
+    'wait for the copy, or bring the current leg back; if it is lost, see `holdfast mirror trust --help`, ' +
+    'which discards the commits that only it had',
 };
 
 /** Empty unless these groups keep their data only in replicated directories. */

@@ -74,6 +74,9 @@ no quorum: this node serves nothing; 3 alerts
   critical: only 1 of 3 voters is heard; 2 are needed -> holdfast problems NO_QUORUM
   warning: node1 is dead -> holdfast why node1
   warning: node2 is dead -> holdfast why node2
+  to do: bring back members or interconnects; only if most nodes are lost for
+    good, run \`holdfast cluster recover\` on a survivor. That discards what only
+    they knew, and causes split-brain if they still run
 
 cluster lab  NOT QUORATE  no leader  term 7  commit 1042
 
