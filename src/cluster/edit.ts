@@ -50,6 +50,7 @@ const SETTINGS: Readonly<Record<string, readonly string[]>> = {
   ],
   // The label says which disk is a leg, so a running mirror does not depend on its path.
   mirror: ['before-copy', 'encrypt', 'interconnect', 'legs'],
+  postgresql: [...OF_PROGRAMS, 'max-lag', 'role'],
   replicated: ['before-copy', 'interconnect', 'nodes'],
   'virtual-mac': ['link-grace'],
 };

@@ -55,6 +55,9 @@ export const REPAIRS_LEVEL = 4;
 /** A daemon that knows this level can be asked to send a trial alert. */
 export const TRIAL_LEVEL = 4;
 
+/** From this level on, a database may be declared as a read replica, and the planner lets it yield. */
+export const READ_REPLICA_LEVEL = 4;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'pin-image': CONTAINER_LEVEL,
 };
@@ -66,6 +69,7 @@ export function levelNeeded(command: Command): number {
   if (command.kind === 'set-witness' && command.address?.startsWith('disk:iqn.')) return WWID_LEVEL;
   if ('withRepairs' in command) return REPAIRS_LEVEL;
   if (namesReplicated(command)) return REPLICATED_LEVEL;
+  if (namesReadReplica(command)) return READ_REPLICA_LEVEL;
   if (namesEncryption(command)) return ENCRYPTION_LEVEL;
   if (command.kind !== 'set-level') return SINCE_LEVEL[command.kind] ?? olderLevelNeeded(command);
   return Math.max(FIRST_LEVEL, Math.min(command.level, FEATURE_LEVEL));
@@ -74,6 +78,14 @@ export function levelNeeded(command: Command): number {
 function namesReplicated(command: Command): boolean {
   if (command.kind !== 'define-group') return 'isReplicated' in command;
   return command.definition.resources.some(isReplicated);
+}
+
+function namesReadReplica(command: Command): boolean {
+  if (command.kind !== 'define-group') return false;
+  return command.definition.resources.some(
+    ({ type, parameters }) =>
+      type === 'postgresql' && ('role' in parameters || 'max-lag' in parameters),
+  );
 }
 
 function namesEncryption(command: Command): boolean {

@@ -39,7 +39,15 @@ const OF_SUPERVISION = [
   'stop-signal',
 ];
 /** Holdfast writes the command of a service itself, and checks its directory against the record of its data. */
-const OF_SERVICES = ['directory', 'port', 'recovery-rate', 'recovery-time', 'user'];
+const OF_SERVICES = [
+  'directory',
+  'max-lag',
+  'port',
+  'recovery-rate',
+  'recovery-time',
+  'role',
+  'user',
+];
 
 /** The names of the resources of `after` whose programs take the place of others. A new name alone changes none. */
 export function newProgramsOf(before: GroupDefinition, after: GroupDefinition): readonly string[] {

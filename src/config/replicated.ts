@@ -6,6 +6,7 @@ import { servicesOf } from '../cluster/data-past.ts';
 import type { GroupDefinition, ResourceDefinition } from '../cluster/definition.ts';
 import { withNeeds } from '../cluster/dependencies.ts';
 import { databaseOn, isReplicated, legDevices, mirrorKey } from '../cluster/mirror.ts';
+import { isReadReplica } from '../cluster/read-replica.ts';
 import { isWithin } from '../linux/mounts.ts';
 import { classOf, MANIFESTS } from '../resources/manifests.ts';
 import { mountPointOf } from '../resources/storage/below.ts';
@@ -42,6 +43,10 @@ export function misfitsOfReplicated(resources: Resources): readonly Misfit[] {
     if (database === undefined) {
       const detail = `no postgresql has its data inside ${directory}`;
       return { resource: storage, detail, remedy: `add one with \`directory: ${directory}/data\`` };
+    }
+    if (isReadReplica(database)) {
+      const detail = `${storage.name} promotes its database, so ${database.name} cannot be a read replica`;
+      return { resource: database, detail, remedy: 'put the replica on a disk or a mirror' };
     }
     const others = resources.filter((each) => each !== storage && each !== database);
     const intruders = others

@@ -111,6 +111,12 @@ function checkKeys(source: Source, path: Path, raw: Raw, type: Form): boolean {
   const known = [...knownKeys(type.schema), ...knownKeys(resourceSchema)];
   const unknown = Object.keys(raw).filter((key) => !known.includes(key) && !EXTENSION.test(key));
   for (const key of unknown) {
+    if (key === 'role' && 'service' in type) {
+      const remedy = 'remove it, and run a replica of another server as an `application`';
+      const detail = `only postgresql can be a read replica, so ${raw['type']} has no \`role\``;
+      source.errorAtKey('CONFIG_UNKNOWN_KEY', [...path, key], detail, remedy);
+      continue;
+    }
     const remedy =
       key === 'parameters' ? 'write its keys beside `type`' : choice(key, known, 'remove it');
     source.errorAtKey('CONFIG_UNKNOWN_KEY', [...path, key], `unknown key \`${key}\``, remedy);

@@ -2,6 +2,7 @@
 import type { ResourceDefinition } from '../cluster/definition.ts';
 import { withNeeds } from '../cluster/dependencies.ts';
 import { replicatedBelow } from '../cluster/mirror.ts';
+import { isReadReplica, READ_REPLICA } from '../cluster/read-replica.ts';
 import { isWithin } from '../linux/mounts.ts';
 import { classOf, MANIFESTS } from '../resources/manifests.ts';
 import { mountPointOf } from '../resources/storage/below.ts';
@@ -17,6 +18,7 @@ export function fitServices(
   const synced = resources.flatMap((placed) => {
     const { service } = MANIFESTS.get(placed.definition.type) ?? {};
     const home = service && homeOf(source, placed, withNeeds(all, placed.definition.needs));
+    if (service) checkRole(source, placed);
     if (home === undefined || !service?.needsSyncMount) return [];
     if (home.type === 'filesystem') {
       warnOfSharedMount(source, placed, home, all);
@@ -39,6 +41,12 @@ export function mountOptionsOf({ parameters }: ResourceDefinition): readonly str
 export function withSyncOption(filesystem: ResourceDefinition): ResourceDefinition {
   const options = [...new Set([...mountOptionsOf(filesystem), 'sync'])];
   return { ...filesystem, parameters: { ...filesystem.parameters, options } };
+}
+
+function checkRole(source: Source, { path, definition }: PlacedResource): void {
+  if (isReadReplica(definition) || !('max-lag' in definition.parameters)) return;
+  const remedy = `add \`role: ${READ_REPLICA}\`, or remove it`;
+  source.error('CONFIG_INVALID', [...path, 'max-lag'], 'only a read replica has a lag', remedy);
 }
 
 /** The option slows down every write to the file system, so it must not reach another service unannounced. */

@@ -103,6 +103,7 @@ async function status({ daemon, user }: Asked) {
       ...group,
       candidates: group.candidates.map((candidate) => ({
         ...candidate,
+        ...(candidate.displaces && { displaces: [] }),
         why: candidate.code ?? '',
       })),
     }));

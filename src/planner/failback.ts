@@ -98,6 +98,7 @@ function failBack(input: PlannerInput, group: GroupState, owner: NodeId): Decisi
   const { troubles } = ageOf(input, group.definition.group);
   const better = all
     .filter((candidate) => candidate.eligible && candidate.failures === 0 && !candidate.quarantined)
+    .filter(({ displaces }) => displaces === undefined)
     .filter(({ node }) => !lagsBehind(input.view, group.definition.group, node))
     .filter(({ node }) => isBetter(node) && warningAbout(input.view, group, node) === null)
     .map(({ node }) => ({ node, fromMs: steadyFromMs(troubles, node, input) }));

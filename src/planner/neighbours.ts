@@ -1,6 +1,7 @@
 /** How groups affect each other's placement: `with`, `apart`, `after`, capacity and load. */
 import { groupsNeededBy, policyOf } from '../cluster/policy.ts';
 import { groupOf, memberOf } from '../cluster/queries.ts';
+import { hasOnlyReadReplicas } from '../cluster/read-replica.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
 import type { GroupId, NodeId } from '../lib/ids.ts';
 import type { ProblemCode } from '../lib/problems.ts';
@@ -12,12 +13,17 @@ export function whereabouts(group: GroupState): NodeId | null {
   return group.phase === 'releasing' || group.owner === null ? group.releaseTo : group.owner;
 }
 
-/** Why the neighbours of the group speak against this node; null: they do not. */
-export function objection(state: ClusterState, group: GroupState, node: NodeId): Objection | null {
+/** Why the neighbours of the group speak against this node; null: they do not. `leaving` count as gone from there. */
+export function objection(
+  state: ClusterState,
+  group: GroupState,
+  node: NodeId,
+  leaving: readonly GroupState[] = [],
+): Objection | null {
   return (
     objectionOfColocation(state, group, node) ??
-    objectionOfRivals(state, group, node) ??
-    objectionOfCapacity(state, group, node)
+    objectionOfRivals(state, group, node, leaving) ??
+    objectionOfCapacity(state, group, node, leaving)
   );
 }
 
@@ -38,9 +44,16 @@ function objectionOfColocation(
   return null;
 }
 
-function objectionOfRivals(state: ClusterState, group: GroupState, node: NodeId): Objection | null {
+function objectionOfRivals(
+  state: ClusterState,
+  group: GroupState,
+  node: NodeId,
+  leaving: readonly GroupState[],
+): Objection | null {
   const there = groupsAt(state, node);
-  const rival = rivalsOf(state, group).find(({ definition }) => there.has(definition.group));
+  const rival = rivalsOf(state, group).find(
+    (other) => there.has(other.definition.group) && !leaving.includes(other),
+  );
   if (rival === undefined) return null;
   const why = `must not run beside ${rival.definition.group}, which is there`;
   return { code: 'APART_FROM_GROUP', why };
@@ -57,6 +70,7 @@ function objectionOfCapacity(
   state: ClusterState,
   group: GroupState,
   node: NodeId,
+  leaving: readonly GroupState[],
 ): Objection | null {
   const capacity = memberOf(state, node)?.capacity ?? {};
   for (const [kind, wanted] of Object.entries(policyOf(group.definition).uses)) {
@@ -64,7 +78,7 @@ function objectionOfCapacity(
     if (amount === undefined) continue;
     const { group: name } = group.definition;
     const others = [...groupsAt(state, node).values()].filter(
-      (other) => other.definition.group !== name,
+      (other) => other.definition.group !== name && !leaving.includes(other),
     );
     const used = others.reduce(
       (sum, other) => sum + (policyOf(other.definition).uses[kind] ?? 0),
@@ -117,11 +131,17 @@ export function withTiedGroups(state: ClusterState, name: GroupId): readonly Gro
   ];
 }
 
-/** Groups with a higher priority are placed first. A group is placed after the groups that it depends on. */
+/** Sorts by priority, the highest first. Among equals, a group that has only read replicas comes last. */
+export function byImportance({ definition: a }: GroupState, { definition: b }: GroupState): number {
+  return (
+    policyOf(b).priority - policyOf(a).priority ||
+    Number(hasOnlyReadReplicas(a)) - Number(hasOnlyReadReplicas(b))
+  );
+}
+
+/** The more important groups are placed first. A group is placed after the groups that it depends on. */
 export function placingOrder(groups: readonly GroupState[]): readonly GroupId[] {
-  const byPriority = groups
-    .toSorted((a, b) => policyOf(b.definition).priority - policyOf(a.definition).priority)
-    .map(({ definition }) => definition);
+  const byPriority = groups.toSorted(byImportance).map(({ definition }) => definition);
   const definitions = new Map(byPriority.map((definition) => [definition.group, definition]));
   const order = new Set<GroupId>();
   const visit = (name: GroupId, under: readonly GroupId[]): void => {
@@ -176,6 +196,7 @@ function mapOf({ groups }: ClusterState): Neighbourhood {
   return map;
 }
 
-function groupsAt(state: ClusterState, node: NodeId): ReadonlyMap<GroupId, GroupState> {
+/** The groups that are on the node, or on their way to it. */
+export function groupsAt(state: ClusterState, node: NodeId): ReadonlyMap<GroupId, GroupState> {
   return mapOf(state).at.get(node) ?? new Map();
 }

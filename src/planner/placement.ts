@@ -22,10 +22,11 @@ import {
   type View,
 } from '../detector/view.ts';
 import { OWNER_RESTARTED } from '../lib/give-back.ts';
-import type { Millis, NodeId } from '../lib/ids.ts';
+import type { GroupId, Millis, NodeId } from '../lib/ids.ts';
 import { lasts } from '../lib/problems.ts';
 import { followersOf, loadOf, objection } from './neighbours.ts';
 import { maxPreflightAgeMs, type PlannerInput } from './planner-input.ts';
+import { groupsInTheWay } from './yielding.ts';
 
 export type Candidate = {
   readonly node: NodeId;
@@ -37,6 +38,8 @@ export type Candidate = {
   /** Failures of this group here that are not forgotten. */
   readonly failures: number;
   readonly quarantined: boolean;
+  /** The read replicas that must stop there first (`yielding.ts`). Missing: none. */
+  readonly displaces?: readonly GroupId[];
 };
 
 export type PlacementQuestion = {
@@ -139,7 +142,11 @@ function judge(question: PlacementQuestion, member: MemberState): Candidate {
   const ineligible = ineligibility(question, seen);
   if (ineligible !== null) return no(ineligible.code, ineligible.why);
   const against = objection(question.state, question.group, node);
-  if (against !== null) return no(against.code, against.why);
+  const mayDisplace = against !== null && !question.isPlanned;
+  const displaces = (mayDisplace ? groupsInTheWay(state, group, node) : []).map(
+    ({ definition }) => definition.group,
+  );
+  if (against !== null && displaces.length === 0) return no(against.code, against.why);
   const lasting = lastingFailure(question.group, node);
   if (lasting !== null) return no('GIVEN_UP', `failed with ${lasting.code}`);
   const last = faults.at(-1);
@@ -150,12 +157,13 @@ function judge(question: PlacementQuestion, member: MemberState): Candidate {
       `lacks ${preflightFor(seen, group.definition.group)?.detail ?? 'what the data need'}`,
     );
   const buts = [
+    ...(displaces.length === 0 ? [] : [`${displaces.join(', ')} must stop there first`]),
     ...(warning === null ? [] : [`warns of ${warning}`]),
     ...(last === undefined ? [] : [`failed ${times(failures)} with ${last.code}`]),
     ...(quarantined ? ['is in quarantine: it died several times lately'] : []),
   ];
   const why = buts.length === 0 ? 'eligible' : `eligible, but ${buts.join(', and ')}`;
-  return { ...known, eligible: true, code: null, why };
+  return { ...known, eligible: true, code: null, why, ...(displaces.length > 0 && { displaces }) };
 }
 
 /** The node lacks a locale, a library or a file with which the owner serves the data. */
@@ -219,12 +227,13 @@ function rankOf(
 ): readonly number[] {
   return [
     candidate.eligible ? 0 : 1,
-    candidate.node === question.first ? 0 : 1,
+    candidate.node === question.first && !candidate.displaces ? 0 : 1,
     candidate.quarantined ? 1 : 0,
     isSecondChoice(question, candidate.node) ? 1 : 0,
     candidate.failures,
     followersLeftBehind(question, candidate.node),
     candidate.node === question.last ? 1 : 0,
+    candidate.displaces?.length ?? 0,
     warningAbout(question.view, question.group, candidate.node) === null ? 0 : 1,
     place,
   ];

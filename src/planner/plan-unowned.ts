@@ -73,7 +73,7 @@ function bootGraceMs(
       allowsNode(policy, member.node) &&
       mirrorObjection(state, group.definition, member.node) === null,
   );
-  if (best?.eligible && best.node === wanted[0]?.member.node) return null;
+  if (best?.eligible && !best.displaces && best.node === wanted[0]?.member.node) return null;
   const spoken = wanted.every(({ member, mode, role }) => {
     const seen = nodeView(view, member.node);
     if (mode !== 'online' || role === 'leaving') return true;

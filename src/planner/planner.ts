@@ -17,6 +17,7 @@ import { adopt, type Decision, endsLeases, nothing, type Wait, waiting } from '.
 import { waitForExtension } from './extension.ts';
 import { housekeeping } from './housekeeping.ts';
 import { maintained } from './maintenance.ts';
+import { makeWay } from './make-way.ts';
 import { placingOrder } from './neighbours.ts';
 import { Pace } from './pace.ts';
 import { planOwned, planReleasing } from './plan-owned.ts';
@@ -63,12 +64,20 @@ export function plan(input: PlannerInput): PlannerOutput {
   const bootstrapping = proposals.length > 0;
 
   const waits = new Map<GroupId, Waiting>();
+  const released = new Set<GroupId>();
   const pace = new Pace(input);
   const groups = groupsInFocus(input);
   for (const name of placingOrder(groups)) {
     const group = groupOf(current.state, name);
-    if (group === null) continue;
-    const wanted = pace.hold(planGroup(current, group, bootstrapping), group);
+    // The ages do not know yet that a replica makes way, so its stop would seem overdue.
+    if (group === null || released.has(name)) continue;
+    const planned = planGroup(current, group, bootstrapping);
+    const way = makeWay(current, group, planned);
+    for (const [replica, release] of way?.releases ?? []) {
+      if (release.kind === 'propose') attempt(release);
+      released.add(replica);
+    }
+    const wanted = way?.wait ?? pace.hold(planned, group);
     const decision = wanted.kind === 'propose' ? attempt(wanted) : wanted;
     if (decision.kind !== 'wait') continue;
     const { code, why, untilMs } = decision;

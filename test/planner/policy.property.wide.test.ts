@@ -6,13 +6,15 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { apply } from '../../src/cluster/apply/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
+import { READ_REPLICA_LEVEL } from '../../src/cluster/level.ts';
 import { DEFAULT_POLICY, type GroupPolicy, policyOf } from '../../src/cluster/policy.ts';
 import type { ClusterState, GroupState } from '../../src/cluster/state.ts';
-import { applyAll, definition, founded } from '../cluster/a-cluster.ts';
+import { applyAll, definition, founded, resource } from '../cluster/a-cluster.ts';
 import { alive, dead, Leader, type Seen } from './a-plan.ts';
 
 const NODES = ['n1', 'n2', 'n3'] as const;
 const GROUPS = ['db', 'web', 'mail', 'wiki'] as const;
+const REPLICA = { ...resource('copy', 'postgresql'), parameters: { role: 'read-replica' } };
 type Name = (typeof GROUPS)[number];
 
 /** A group waits only for those before it, so that no circle is asked for. */
@@ -184,15 +186,22 @@ function worldOf(
   asked: readonly GroupPolicy[],
   wanted: readonly (readonly string[])[],
   blind = false,
+  replicas: readonly Name[] = [],
 ): World {
   const { web: _, ...groups } = founded.groups;
-  const empty = { ...founded, groups };
+  const empty = { ...founded, groups, ...(replicas.length > 0 && { level: READ_REPLICA_LEVEL }) };
   const capacities = NODES.map(
     (node): Command => ({ kind: 'set-capacity', node, capacity: { memory: 12 }, by: 'op' }),
   );
   const definitions = GROUPS.map((group, i): Command => {
     const what = { ...definition(group, wanted[i] ?? []), policy: asked[i] ?? DEFAULT_POLICY };
-    return { kind: 'define-group', definition: what, expectedRevision: 0, by: 'op' };
+    const resources = [...what.resources, ...(replicas.includes(group) ? [REPLICA] : [])];
+    return {
+      kind: 'define-group',
+      definition: { ...what, resources },
+      expectedRevision: 0,
+      by: 'op',
+    };
   });
   return new World(applyAll(empty, ...capacities, ...definitions), blind);
 }
@@ -202,18 +211,24 @@ describe('whatever is asked of groups', () => {
 
   test('no assignment breaks it, no plan is refused, and calm is calm (pain 23: roles that flap)', async () => {
     await fc.assert(
-      fc.property(policies, preferred, history, (asked, wanted, events) => {
-        const world = worldOf(asked, wanted);
-        for (const it of events) {
-          world.happen(it);
-          world.step();
-          world.step();
-        }
-        // Longer than failures are remembered, and than any pause.
-        for (let passed = 0; passed < 1_400; passed += 1) world.step();
-        const restless = Array.from({ length: 20 }, () => world.step()).flat();
-        expect({ faults: world.faults, restless }).toEqual({ faults: [], restless: [] });
-      }),
+      fc.property(
+        policies,
+        preferred,
+        history,
+        fc.subarray([...GROUPS]),
+        (asked, wanted, events, replicas) => {
+          const world = worldOf(asked, wanted, false, replicas);
+          for (const it of events) {
+            world.happen(it);
+            world.step();
+            world.step();
+          }
+          // Longer than failures are remembered, and than any pause.
+          for (let passed = 0; passed < 1_400; passed += 1) world.step();
+          const restless = Array.from({ length: 20 }, () => world.step()).flat();
+          expect({ faults: world.faults, restless }).toEqual({ faults: [], restless: [] });
+        },
+      ),
       { numRuns: 25 },
     );
   });

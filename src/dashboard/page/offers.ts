@@ -8,7 +8,9 @@ export function refusalOfOrders({ node, quorate }: ClusterStatus): string | null
 
 /** The nodes that the planner accepts for the group, best first. */
 export function targetsOf({ candidates }: GroupStatus): readonly string[] {
-  return candidates.flatMap(({ node, code }) => (code === null ? node : []));
+  return candidates.flatMap(({ node, code, displaces }) =>
+    code === null && !displaces ? node : [],
+  );
 }
 
 /** Why the cluster would refuse to move a group that is online, as in `planner/move.ts`; null: it would move it. */

@@ -83,6 +83,18 @@ export const SERVERS = {
       "like the owner, this node lacks a locale or a library that a part of the service's data uses",
     remedy: 'install it on every node',
   },
+  SERVICE_REPLICA_BEHIND: {
+    cause:
+      'a read replica answers with outdated data, because its stream is broken or its replay lags',
+    remedy:
+      'fix the cause that the message names, and the replica catches up by itself; see docs/read-replica.md',
+  },
+  SERVICE_REPLICA_PROMOTED: {
+    cause:
+      'a server with `role: read-replica` has left its recovery, and no longer follows its primary',
+    remedy:
+      'if that was meant, remove `role` and apply the file; otherwise save its new rows and copy it again, see docs/read-replica.md',
+  },
   SERVICE_SHADOWED: {
     cause:
       "another server answers the clients on the owner that use the service's usual socket or localhost",

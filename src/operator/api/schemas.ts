@@ -206,7 +206,14 @@ const groupStatus = fields({
   preflight: list(
     fields({ node: name, eligible: z.boolean(), code: text.nullable(), detail: missing }),
   ),
-  candidates: list(fields({ node: name, code: text.nullable(), why: text })).describe(
+  candidates: list(
+    fields({
+      node: name,
+      code: text.nullable(),
+      why: text,
+      displaces: list(name).optional().describe('the read replicas that must stop there first'),
+    }),
+  ).describe(
     'the members but the owner, as the planner ranks them; `code` says why one cannot take the group',
   ),
   locationPreference: state.locationPreferenceSchema.nullish().describe('set by a move'),

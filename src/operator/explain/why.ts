@@ -183,7 +183,13 @@ function outlook(status: ClusterStatus, group: GroupStatus): string {
     const risk = 2 * heard > voters ? '' : ` If ${owner} fails${too}, the cluster loses quorum.`;
     const isLagging = group.mirrors?.some((mirror) => mirror.isLagging);
     const when = isLagging ? 'after it has replayed its lag' : 'now';
-    return `${clean.join(' or ')} could take it ${when}.${risk}`;
+    const [best, ...others] = candidates.filter(({ node }) => clean.includes(node));
+    if (best?.displaces)
+      return `${best.node} could take it in a failover, which first stops ${best.displaces.join(', ')} there.${risk}`;
+    const free = clean.filter(
+      (node) => !others.some((other) => other.node === node && other.displaces),
+    );
+    return `${free.join(' or ')} could take it ${when}.${risk}`;
   }
   if (eligible.length > 0)
     return `Only ${eligible.join(' or ')} could try it, and it has failed there before.`;

@@ -158,7 +158,8 @@ export function otherNodes(seen: SeenGroups, group: GroupState): GroupStatus['ca
     .filter(({ node }) => node !== group.owner)
     .map((candidate) => {
       const { code, why } = candidate.eligible && held?.kind === 'wait' ? held : candidate;
-      return { node: candidate.node, code, why };
+      const { node, displaces } = candidate;
+      return { node, code, why, ...(displaces && { displaces }) };
     });
 }
 

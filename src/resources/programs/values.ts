@@ -48,7 +48,7 @@ export const agentParameters = z
   .transform(assignments);
 
 /** A definition holds these as numbers of milliseconds. A test compares the list with the manifests. */
-const DURATIONS = ['hold-clients', 'link-grace', 'recovery-time'];
+const DURATIONS = ['hold-clients', 'link-grace', 'max-lag', 'recovery-time'];
 
 /** Turns a committed parameter back into its form in a file, so that one schema checks both. */
 export function asWritten(key: string, value: Parameter): unknown {

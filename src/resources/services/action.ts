@@ -1,6 +1,7 @@
 /** What one action says about a service: its place, its addresses and the record of its data. */
 import { withNeeds } from '../../cluster/dependencies.ts';
 import { replicatedBelow } from '../../cluster/mirror.ts';
+import { isReadReplica } from '../../cluster/read-replica.ts';
 import type { DataRecord } from '../../cluster/service-data.ts';
 import { assertDefined } from '../../lib/assert.ts';
 import { isWithin } from '../../linux/mounts.ts';
@@ -46,7 +47,8 @@ export function placeOf({ group, name, needs, resources, parameters }: Resource)
   const { directory, port } = parameters;
   const below = replicatedBelow({ parameters: { directory } }, resources);
   const copied = below && { copied: String(below.parameters['directory']) };
-  return { directory, ...copied, port, group, run, cache, addresses, ips, endpoints };
+  const role = isReadReplica({ parameters }) && ({ isReadReplica: true } as const);
+  return { directory, ...copied, ...role, port, group, run, cache, addresses, ips, endpoints };
 }
 
 /** The directories whose contents move with the service. */

@@ -37,7 +37,7 @@ import {
   findingAfterVerdict,
   type RestartVerdict,
 } from './restart-finding.ts';
-import { DRAFT, type Setup, setupFailure } from './setup.ts';
+import { DRAFT, type Setup, setupFailure, unsuitable } from './setup.ts';
 import { committedSeal, identify, isStampDue, renewStamp, type StampOptions } from './stamp.ts';
 import { addSyncOption, refuseBtrfs, requireSyncOption, type SyncNeed } from './sync-mount.ts';
 
@@ -91,6 +91,8 @@ export async function prepareData<T>(
   await discardForeignDirectories(site, (uid) => isServiceUser(options, uid), setup);
   const directory = await examine(options);
   const decision = decideOrRefuse(site, expected, directory.found);
+  if (decision === 'create' && site.isReadReplica)
+    throw unsuitable(`${site.directory} is empty; a read replica begins as a copy of its primary`);
   // Data that exist only get the monitor's warning, because a refusal would stop a service that has worked.
   if (decision === 'create' && options.needsSyncMount) refuseBtrfs([directory.mount]);
   if (decision === 'adopt') {

@@ -1,6 +1,7 @@
 /** What the manifests of all services share. */
 import { resolve } from 'node:path';
 import { z } from 'zod';
+import { DEFAULT_MAX_LAG_MS, READ_REPLICA } from '../../cluster/read-replica.ts';
 import type { Manifest } from '../manifest.ts';
 import { probe } from '../programs/values.ts';
 import { matching } from '../storage/values.ts';
@@ -26,10 +27,14 @@ const commonSchema = z.strictObject({
   monitor: probe.optional(),
 });
 
-/** All parameters that a service can have. Only a database may have the last two. */
+/** All parameters that a service can have. Only a database may have these. */
 export const serviceSchema = commonSchema.extend({
   'recovery-time': duration.exactOptional(),
   'recovery-rate': z.number().min(1, 'expected at least 1 MiB per second').exactOptional(),
+  role: z
+    .literal(READ_REPLICA, `expected ${READ_REPLICA}; a primary needs no role`)
+    .exactOptional(),
+  'max-lag': duration.exactOptional(),
 });
 
 type Options = Pick<Manifest, 'summary' | 'timeouts'> & {
@@ -49,6 +54,8 @@ type Options = Pick<Manifest, 'summary' | 'timeouts'> & {
   readonly recoveryRate?: number;
   /** The database stays safe with a small log, so it takes `recovery-time`. */
   readonly hasRecoveryTime?: true;
+  /** Its `Service` has `readStream`, so it takes `role` and `max-lag`. */
+  readonly mayBeReadReplica?: true;
   readonly load: () => Promise<{ readonly service: Service }>;
 };
 
@@ -61,10 +68,12 @@ export function serviceManifest(options: Options): Manifest {
     startsEarly = false,
     recoveryRate,
     hasRecoveryTime,
+    mayBeReadReplica,
   } = options;
-  const ofDatabase = hasRecoveryTime
-    ? serviceSchema
-    : serviceSchema.omit({ 'recovery-time': true });
+  const ofDatabase = serviceSchema.omit({
+    ...(!hasRecoveryTime && { 'recovery-time': true }),
+    ...(!mayBeReadReplica && { role: true, 'max-lag': true }),
+  });
   const withUser: typeof commonSchema = recoveryRate === undefined ? commonSchema : ofDatabase;
   const schema: z.ZodObject<
     Omit<typeof commonSchema.shape, 'user'>,
@@ -89,6 +98,10 @@ export function serviceManifest(options: Options): Manifest {
       ...(hasRecoveryTime && {
         'recovery-time':
           'Limits a crash recovery to about this time, which costs throughput. Default: no limit.',
+      }),
+      ...(mayBeReadReplica && {
+        role: 'Declares a read replica, which streams from a primary elsewhere. Default: the server is a primary.',
+        'max-lag': `A read replica that lags by more than this is degraded. Default: ${DEFAULT_MAX_LAG_MS / 1_000}s.`,
       }),
       ...(recoveryRate && {
         'recovery-rate': `The MiB of log that a crash recovery replays in a second. Default: ${recoveryRate}.`,

@@ -19,6 +19,7 @@ import type { ProbeOptions } from '../programs/readiness.ts';
 import type { Leg, LegTools } from './legs.ts';
 import type { RestartVerdict } from './restart-finding.ts';
 import type { Setup } from './setup.ts';
+import type { Stream } from './stream-watch.ts';
 import type { WarmCacheOptions, Warming } from './warm-cache.ts';
 
 /** `program` tells forks apart, such as Redis and Valkey. `version` is empty if every version reads the same data. */
@@ -37,6 +38,8 @@ export type Site = {
   readonly directory: string;
   /** The directory of the `replicated` resource around `directory`. Missing: the data are on a mount of the group. */
   readonly copied?: string;
+  /** Its resource has `role: read-replica`. */
+  readonly isReadReplica?: true;
   /** A directory of the owner for sockets and PID files. A reboot empties it. */
   readonly run: string;
   /** For large temporary files, on the local disk. A type that needs it creates it. */
@@ -315,6 +318,8 @@ export type Service = {
    * Tells without a program whether the starting server with this process id admits clients. Null: only `probe` can.
    */
   readiness?(site: Site, pid: number): Promise<Outcome | null>;
+  /** For a server that can be a read replica. Each monitor of one calls it. `output` reads the end of what it has printed. */
+  readStream?(site: Site, setup: Setup, output: () => Promise<string>): Promise<Stream>;
   /** For a server that can run on a `replicated` resource. */
   openLeg?(tools: LegTools): Leg;
   /** Make it with `probeOf` of `probe.ts`. */

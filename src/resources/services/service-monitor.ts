@@ -1,4 +1,5 @@
 /** Monitors a running server: first its probe, then its data and the time that its recovery would take. */
+import { DEFAULT_MAX_LAG_MS, isReadReplica } from '../../cluster/read-replica.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { OK, type Outcome } from '../agent.ts';
 import { keyOf } from '../base-agent.ts';
@@ -16,6 +17,7 @@ import type { Service, Site } from './port.ts';
 import { recoveryMs } from './recovery.ts';
 import { judgeShutdown } from './shutdown.ts';
 import type { Sites } from './sites.ts';
+import { StreamWatch } from './stream-watch.ts';
 
 /** The monitor waits for the check of the data until this share of its timeout is over. */
 const MONITOR_SHARE = 0.8;
@@ -29,6 +31,14 @@ type Parts = {
   readonly fitness: NodeFitness;
 };
 
+/** The first complaint, with the text of the second. */
+function together(first: Outcome, second: Outcome): Outcome {
+  if (second.status === 0) return first;
+  return first.status === 0
+    ? second
+    : { ...first, detail: `${first.detail}; also: ${second.detail}` };
+}
+
 export class ServiceMonitor {
   readonly #service: Service;
   readonly #clock: Clock;
@@ -39,6 +49,8 @@ export class ServiceMonitor {
   readonly #nodeChecks: NodeChecks;
   readonly #audits: Audits;
   readonly #auditPace: AuditPace;
+  /** By `Site.run`. */
+  readonly #streams = new Map<string, StreamWatch>();
 
   constructor(parts: Parts, log: (line: string) => void) {
     this.#service = parts.service;
@@ -64,21 +76,23 @@ export class ServiceMonitor {
     const finding = await this.#audits.finding(
       keyOf(action),
       async (signal) => ({
-        ...(await outcomeOf(() => this.#audit({ ...action, signal }))),
+        ...together(
+          await outcomeOf(() => this.#audit({ ...action, signal })),
+          await outcomeOf(() => this.#checkStream({ ...action, signal })),
+        ),
         ...(await this.#estimateRecovery({ ...action, signal })),
       }),
       { timeoutMs: untilMs - this.#clock.now(), signal: action.signal },
     );
     if (finding.status === 0) return { ...finding, ...health };
-    const detail =
-      health.status === 0 ? finding.detail : `${finding.detail}; also: ${health.detail}`;
-    return { ...finding, status: 190, detail };
+    return { ...together(finding, health), status: 190 };
   }
 
   /** A new server starts, so the next check of its data is a whole one. */
   forget(site: Site): void {
     this.#nodeChecks.forget(site.run);
     this.#auditPace.forget(site.run);
+    this.#streams.delete(site.run);
   }
 
   /** Ends a check of the data that is still running. */
@@ -98,8 +112,20 @@ export class ServiceMonitor {
     return fit.status === 0 ? checked : fit;
   }
 
+  async #checkStream(action: ServiceAction): Promise<Outcome> {
+    const site = this.#sites.of(action);
+    const { readStream } = this.#service;
+    if (!site.isReadReplica || readStream === undefined) return OK;
+    const output = () => this.#applications.recentOutput(action);
+    const stream = await readStream(site, await this.#sites.setupOutsideStart(action), output);
+    const { 'max-lag': maxLagMs = DEFAULT_MAX_LAG_MS } = action.parameters;
+    const watch = this.#streams.getOrInsertComputed(site.run, () => new StreamWatch());
+    return watch.judge(stream, { now: this.#clock.now(), maxLagMs });
+  }
+
   /** A server that refuses the question only has no estimate, because the probe judges its health. */
   async #estimateRecovery(action: ServiceAction): Promise<Pick<Outcome, 'recoveryMs'>> {
+    if (isReadReplica(action)) return {};
     const query = await this.#service.pendingLogQuery?.(this.#sites.of(action));
     if (query === undefined) return {};
     const { status, detail: printed } = await outcomeOf(async () => {

@@ -18,6 +18,7 @@ import { allowNonlocalBind } from '../../../linux/network/nonlocal-bind.ts';
 import { isMember, moveToCgroup, watchUntilEmpty } from '../../../linux/process/cgroup.ts';
 import type { Ending } from '../../../linux/process/launch.ts';
 import { groupMembers, isRunning, type ProcessMark } from '../../../linux/process/process.ts';
+import { tailOf } from '../../../linux/process/program-log.ts';
 import type { Variables } from '../../../linux/process/variables.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
 import { type ActionContext, OK, type Outcome, type ResourceAgent } from '../../agent.ts';
@@ -323,6 +324,11 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     if (run?.hasProcesses === true || (run?.suspended === true && run.hasCgroup))
       await run.thaw(action.signal);
     return OK;
+  }
+
+  /** The end of the program's log. It may hold what clients have sent, so it must not be quoted (`quoting.ts`). */
+  recentOutput(action: Action): Promise<string> {
+    return tailOf(this.#homes.logPath(action), 0, OUTPUT_BYTES);
   }
 
   protected async onMonitor(action: ApplicationAction): Promise<Outcome> {

@@ -29,7 +29,9 @@ export async function launchOptions(
     fastRecovery(site, setup),
     logLimitBytes === Infinity ? [] : boundedLog(site, setup, logLimitBytes),
   ]);
-  return [NO_OWN_RESTART, ...options.flat()];
+  // Without it, a replica would never admit a client, and its start would fail on every node.
+  const ofRole = site.isReadReplica ? ['--hot-standby=on'] : [];
+  return [NO_OWN_RESTART, ...ofRole, ...options.flat()];
 }
 
 /** For an adopted server that was started without `NO_OWN_RESTART`. After a refusal, the next audit tries again. */

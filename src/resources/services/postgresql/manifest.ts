@@ -10,6 +10,7 @@ export const manifest = serviceManifest({
   port: 5432,
   recoveryRate: 32,
   hasRecoveryTime: true,
+  mayBeReadReplica: true,
   startsEarly: true,
   timeouts: seconds({ start: 300, stop: 300, interval: 10, monitor: 20 }),
   load: () => import('./program.ts'),

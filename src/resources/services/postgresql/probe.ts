@@ -6,15 +6,23 @@
 import { OK } from '../../agent.ts';
 import { linesOfPidFile } from '../../programs/application/pid-file.ts';
 import { degraded, refuses, starting } from '../../programs/readiness.ts';
-import { as, type Service } from '../port.ts';
+import { as, type Service, type Site } from '../port.ts';
 import { probeOf } from '../probe.ts';
 import { psql } from './psql.ts';
 
+const DECLARE = 'declare `role: read-replica`';
+/** A promotion would cut a server that streams off from its primary for good. */
+const IN_RECOVERY = `case
+  when (pg_stat_file('standby.signal', true)).size is null then
+    'it is read-only because of recovery.signal; pg_promote() ends the recovery'
+  when current_setting('primary_conninfo', true) <> '' then
+    'it is read-only because of standby.signal; ${DECLARE}'
+  else 'read-only by standby.signal; ${DECLARE}, or run pg_promote()' end`;
 /** Reads a table, and prints why clients cannot commit or why commits are not archived, or nothing. */
-const QUERY = `select case
-  when pg_is_in_recovery() then
-    'it is read-only because of standby.signal or recovery.signal; pg_promote() ends the recovery'
-  when current_setting('synchronous_standby_names') <> ''
+const queryFor = ({ isReadReplica }: Site) =>
+  `select case
+  when pg_is_in_recovery() and ${!isReadReplica} then ${IN_RECOVERY}
+  when not pg_is_in_recovery() and current_setting('synchronous_standby_names') <> ''
     and current_setting('synchronous_commit') <> 'local'
     and not exists (select from pg_stat_replication where sync_state in ('sync', 'quorum')) then
     'commits wait, because no standby of synchronous_standby_names is connected'
@@ -30,7 +38,7 @@ const CANNOT_CONNECT_NOW = 'C57P03';
 
 export const probe = probeOf({
   async query(site, call) {
-    const { status, stdout, stderr } = await call(as(site.account, ...psql(site, QUERY)));
+    const { status, stdout, stderr } = await call(as(site.account, ...psql(site, queryFor(site))));
     if (status === 0) return stdout.trim() === '' ? OK : degraded(stdout.trim());
     const message = /(?:FATAL|ERROR|fe_sendauth): +(.*)/s.exec(stderr)?.[1];
     if (message === undefined) return refuses(stderr || `psql ended with status ${status}`);

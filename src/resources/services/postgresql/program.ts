@@ -16,6 +16,7 @@ import { opening } from './opening.ts';
 import { loginFiles, places, watchedPaths } from './places.ts';
 import { probe, readiness } from './probe.ts';
 import { psql } from './psql.ts';
+import { readStream } from './read-replica.ts';
 import { replacing } from './replacing.ts';
 import { reportHole } from './replication/archive.ts';
 import { wasShutDown } from './replication/control-file.ts';
@@ -117,6 +118,12 @@ export const service: Service = {
       );
     }
     programsOf(site, await dataVersion(site, setup));
+    // Such a start would make the copy a second primary, for good.
+    if (site.isReadReplica && !(await has('standby.signal')) && !(await has('recovery.conf'))) {
+      throw unsuitable(
+        `${directory} has no standby.signal, so it is no read replica; copy it with pg_basebackup -R, or remove \`role\``,
+      );
+    }
     // With this file, PostgreSQL makes a copy of a running server consistent.
     if (!(await has('backup_label'))) await refuseLiveCopy(site, setup);
   },
@@ -175,6 +182,7 @@ export const service: Service = {
   flush,
 
   openLeg: (tools) => new PostgresqlLeg(tools),
+  readStream,
   readiness,
   probe,
 };

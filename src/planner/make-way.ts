@@ -1,0 +1,52 @@
+/**
+ * The last look at an assignment, which keeps `apart` and the capacities while groups change places. The replicas that
+ * yield (`yielding.ts`) stop first, so the group never shares the node with them, not even for a moment.
+ */
+import { groupOf } from '../cluster/queries.ts';
+import { hasReadReplica } from '../cluster/read-replica.ts';
+import type { GroupState } from '../cluster/state.ts';
+import type { GroupId } from '../lib/ids.ts';
+import { type Decision, release, type Wait, waiting } from './decision.ts';
+import { rivalsOf } from './neighbours.ts';
+import type { PlannerInput } from './planner-input.ts';
+import { groupsInTheWay, yieldsTo } from './yielding.ts';
+
+/** The assignment must wait, and these other groups are released meanwhile. */
+export type Way = {
+  readonly wait: Wait;
+  readonly releases: readonly (readonly [GroupId, Decision])[];
+};
+
+/** Null: nothing is in the way of the decision. */
+export function makeWay(input: PlannerInput, group: GroupState, decision: Decision): Way | null {
+  if (decision.kind !== 'propose' || decision.command.kind !== 'assign') return null;
+  const { node } = decision.command;
+  const placed = placedMeanwhile(input, group);
+  if (placed !== undefined)
+    return { wait: waiting('WAITS_FOR_GROUP', `${placed} is being placed`), releases: [] };
+  // A replica that is only on its way to the node will be placed anew.
+  const running = groupsInTheWay(input.state, group, node).filter(({ owner }) => owner === node);
+  if (running.length === 0) return null;
+  const names = running.map(({ definition }) => definition.group).join(', ');
+  const by = `the cluster, because a read replica makes way for ${group.definition.group}`;
+  return {
+    wait: waiting('WAITS_FOR_GROUP', `${names} must stop on ${node} first`),
+    releases: running
+      .filter(({ phase }) => phase !== 'releasing')
+      .map((replica) => [replica.definition.group, release(replica, null, 'move', by)]),
+  };
+}
+
+/** The state does not show an assignment that is in flight. It may take the very node that this group would get. */
+function placedMeanwhile(
+  { state, inFlight }: PlannerInput,
+  group: GroupState,
+): GroupId | undefined {
+  const rivals = rivalsOf(state, group);
+  if (rivals.length === 0 && !hasReadReplica(group.definition)) return undefined;
+  const assigned = [...inFlight].flatMap((key) => /^assign:(.+)/.exec(key)?.[1] ?? []);
+  return assigned.find((name) => {
+    const other = groupOf(state, name);
+    return other !== null && (rivals.includes(other) || yieldsTo(state, group, other));
+  });
+}
