@@ -23,6 +23,8 @@ export const resourceDefinitionSchema = fields({
   failureThreshold: z.int().min(1).optional(),
   /** Missing: its failure may move the group. See `critical.ts`. */
   critical: z.literal(false).optional(),
+  /** Local files that the nodes compare, and after `!` those that they leave out (`resources/local-files/`). */
+  files: list(text).optional(),
 });
 export type ResourceDefinition = z.infer<typeof resourceDefinitionSchema>;
 

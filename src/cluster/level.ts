@@ -51,6 +51,8 @@ export const REPLICATED_LEVEL = 4;
 
 /** From this level on, a group counts its repairs, and `holdfast cleanup` forgets them (`repairs.ts`). */
 export const REPAIRS_LEVEL = 4;
+/** From this level on, the nodes compare their local files, and a resource may have `files`. */
+export const FILES_LEVEL = 4;
 
 /** A daemon that knows this level can be asked to send a trial alert. */
 export const TRIAL_LEVEL = 4;
@@ -70,6 +72,7 @@ export function levelNeeded(command: Command): number {
   if ('withRepairs' in command) return REPAIRS_LEVEL;
   if (namesReplicated(command)) return REPLICATED_LEVEL;
   if (namesReadReplica(command)) return READ_REPLICA_LEVEL;
+  if (hasKeyFiles(command)) return FILES_LEVEL;
   if (namesEncryption(command)) return ENCRYPTION_LEVEL;
   if (command.kind !== 'set-level') return SINCE_LEVEL[command.kind] ?? olderLevelNeeded(command);
   return Math.max(FIRST_LEVEL, Math.min(command.level, FEATURE_LEVEL));
@@ -99,6 +102,10 @@ function namesEncryption(command: Command): boolean {
 function usesNewerRecord(command: Command): boolean {
   if (command.kind !== 'record-data') return 'collationOf' in command;
   return ['sorting', 'collationOf', 'ips'].some((key) => key in command.record);
+}
+
+function hasKeyFiles(command: Command): boolean {
+  return command.kind === 'define-group' && command.definition.resources.some(({ files }) => files);
 }
 
 function hasKeyDisposable(command: Command): boolean {

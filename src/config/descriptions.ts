@@ -90,6 +90,8 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   'monitor-timeout': 'A health check fails after this time.',
   critical:
     'With false, a failure is retried and never moves or stops the rest. Such a resource may run twice. Default: true.',
+  files:
+    'Local files and directories that must be the same on all nodes. With ! before its path, a file may differ.',
   'failure-threshold':
     'How many health checks must fail in a row before the resource counts as failed. Default: 3.',
 };

@@ -103,6 +103,7 @@ export function readResource(
       ...actionTimeouts(read, type),
       ...(failureThreshold !== DEFAULT_FAILURE_THRESHOLD && { failureThreshold }),
       ...(read.critical === false && { critical: false }),
+      ...(read.files?.length && { files: read.files }),
     },
   };
 }

@@ -118,6 +118,12 @@ const actionTimeoutsSchema = z.object({
 });
 export type WrittenTimeouts = z.infer<typeof actionTimeoutsSchema>;
 
+const LOCAL_FILE = "expected an absolute path, or '!/PATH' in quotes for a file that may differ";
+const localFile = z
+  .string(LOCAL_FILE)
+  .regex(/^!?\/[^\0]+$/, LOCAL_FILE)
+  .refine((path) => !/[*?]/.test(path), 'a pattern is not expanded; name the directory instead');
+
 /** The keys that every resource has. Its other keys are the parameters of its type. */
 export const resourceSchema = z.strictObject({
   name: name.optional(),
@@ -126,6 +132,7 @@ export const resourceSchema = z.strictObject({
   ...actionTimeoutsSchema.shape,
   'failure-threshold': z.int().min(1).max(1_000).optional(),
   critical: z.boolean().optional(),
+  files: z.array(localFile, 'expected a list of paths, such as [/etc/shop.conf]').optional(),
 });
 
 export const clusterFilesystemSchema = z.strictObject({

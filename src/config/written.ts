@@ -39,7 +39,8 @@ export function writtenGroup(definition: GroupDefinition, { defaults = false } =
       'failure-threshold': DEFAULT_FAILURE_THRESHOLD,
       critical: true,
     };
-    return { name, type, ...writtenParameters(resource), ...own(common, usual) };
+    const files = resource.files && { files: resource.files };
+    return { name, type, ...writtenParameters(resource), ...files, ...own(common, usual) };
   });
   const { group: name, preferred } = definition;
   const policy = own(writtenPolicy(policyOf(definition)), writtenPolicy(DEFAULT_POLICY));

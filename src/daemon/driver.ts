@@ -328,6 +328,7 @@ export class Driver implements NodeContext {
         this.tell(event, this.locks);
         break;
       case 'guardian-state':
+      case 'files-compared':
         this.tell(event, this.preflight);
         break;
       case 'preflight-checked':

@@ -152,13 +152,15 @@ export type NodeEvent =
       readonly code: string | null;
       /** What will probably keep the service from working here. The node stays eligible. */
       readonly warning?: string;
-      /** The user or program that is missing. */
+      /** The cause of `code` or of `warning`. */
       readonly detail?: string;
       /** A digest of the uids and gids of the group's users here. */
       readonly accounts?: number;
       /** The names of this node at the group's storage, read after the check. */
       readonly initiators?: readonly string[];
     }
+  /** The comparison of the group's local files has another result, which the next check will report. */
+  | { readonly kind: 'files-compared'; readonly group: GroupId }
   /** This node's connection to the clients' networks of these groups. Null: the group has none here. */
   | {
       readonly kind: 'reach-changed';

@@ -27,6 +27,7 @@ import { MemberTrust } from './members/io/member-trust.ts';
 import { LocalMirrors } from './mirror/io/local-mirrors.ts';
 import { Agents } from './owner/io/agents.ts';
 import { dataRecordsOf } from './owner/io/data-records.ts';
+import { FileComparison } from './owner/io/file-comparison.ts';
 import { Encryption } from './questions/encryption.ts';
 import { Questions } from './questions/questions.ts';
 import { Reactor } from './reactor.ts';
@@ -100,15 +101,17 @@ export class Runtime {
       leftovers: () => this.agents.leftovers(),
     });
     this.#clients = world.clientTcp && new Clients(ports, world.clientTcp);
+    const files = new FileComparison({ ...ports, ask });
     this.agents = new Agents({
       ...ports,
+      files,
       beforeAction: (action) => this.#clients?.beforeAction(action) ?? null,
       afterSuccess: (action) => this.#clients?.afterSuccess(action),
       noteOf: (group, resource) => this.lease.noteOf(group, resource),
       waitsForOldLeases: (now) => driver.groups.waitsForOldLeases(now),
     });
     this.witness = new WitnessCaller(ports);
-    this.questions = new Questions(ports, this.mirrors, this.encryption);
+    this.questions = new Questions(ports, this.mirrors, this.encryption, files);
     this.#volumes = new Volumes(ports);
     this.#reactor = new Reactor({
       ...world,

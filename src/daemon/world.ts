@@ -17,6 +17,7 @@ import type { Question, Reply } from '../mesh/question.ts';
 import type { MirrorPort, MirrorPorts } from '../mirror/port.ts';
 import type { LogStore } from '../raft/log-store.ts';
 import type { DataRecords, ResourceAgent } from '../resources/agent.ts';
+import type { Fingerprints } from '../resources/local-files/fingerprints.ts';
 import type { Prerequisites } from '../resources/prerequisites/prerequisites.ts';
 import type { MountPointLocks } from '../resources/storage/mount-point-locks.ts';
 import type { LockPort } from '../volume/lock-port.ts';
@@ -165,6 +166,8 @@ export type World = {
   readonly agents: ReadonlyMap<string, ResourceAgent>;
   /** Missing: the machines of this world do not differ. */
   readonly prerequisites?: Pick<Prerequisites, 'ofStandby' | 'ofCommands'>;
+  /** Makes the reader of one group's local files. Missing: the nodes of this world compare none. */
+  readonly fingerprints?: () => Pick<Fingerprints, 'read'>;
   /** Missing: this world has no directories. */
   readonly mountPoints?: Pick<MountPointLocks, 'follow' | 'judge'>;
   /** Answers an operator's question about this machine. Missing: each question fails. */

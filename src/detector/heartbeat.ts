@@ -16,7 +16,7 @@ const preflight = z.object({
   eligible: z.boolean(),
   /** Why not. With `eligible`, it is a warning: the service will probably not work there. */
   code: id.nullable(),
-  /** The user or program that is missing. */
+  /** Its cause, such as a file and a line, or the user that is missing. */
   detail: name.optional(),
   /** How long ago the sender verified this. */
   ageMs: millis,

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { groupDefinitionSchema } from '../cluster/definition.ts';
 import { generationSchema } from '../cluster/mirror-generation.ts';
-import { counter, id, list, text } from '../lib/schema.ts';
+import { counter, finite, id, list, text } from '../lib/schema.ts';
 import { labelSchema } from '../mirror/label.ts';
 import * as replica from '../replica/exchange.ts';
 
@@ -33,6 +33,11 @@ const daemon = z.object({ host: text, port: z.int().min(1).max(65_535) });
 /** The addresses of the two daemons on one interconnect, and a secret that is used once. */
 const keying = { caller: daemon, called: daemon, secret };
 
+/** Blinding this many files holds the event loop for a few milliseconds. */
+export const FILES_PER_PAGE = 8;
+/** See `resources/local-files/blinding.ts`. */
+const point = z.string().regex(/^[0-9a-f]{64}$/);
+
 export const questionSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('disks') }),
   /** The reply comes when each receiver of notifications has got a trial alert, or has failed. */
@@ -47,6 +52,16 @@ export const questionSchema = z.discriminatedUnion('kind', [
     resources: list(id),
     wanted: z.object({ definition: groupDefinitionSchema, resources: list(id) }).optional(),
   }),
+  /** Without `from`, it asks only for the version of a group's local files. `points` are blinded a second time. */
+  z.object({
+    kind: z.literal('files'),
+    group: id,
+    revision: counter,
+    from: counter.optional(),
+    points: list(point, FILES_PER_PAGE).optional(),
+  }),
+  /** Asks a standby to compare those files now. */
+  z.object({ kind: z.literal('compare-files'), group: id }),
   /** Asks for the export of a leg on this interconnect. The secret is valid for one connection. */
   z.object({
     kind: z.literal('mirror-export'),
@@ -166,6 +181,14 @@ export const replySchema = z.discriminatedUnion('kind', [
     problem,
   }),
   z.object({ kind: z.literal('next-start'), refusal: text.nullable(), lack: text.optional() }),
+  z.object({
+    kind: z.literal('files'),
+    version: id,
+    count: counter,
+    files: list(z.object({ path: text, point, builtMs: finite.optional() }), FILES_PER_PAGE),
+    points: list(point, FILES_PER_PAGE),
+  }),
+  z.object({ kind: z.literal('compare-files'), code: id.nullable() }),
   z.object({ kind: z.literal('failed'), detail: text }),
 ]);
 export type Reply = z.infer<typeof replySchema>;

@@ -27,6 +27,7 @@ import { lasts } from '../lib/problems.ts';
 import { followersOf, loadOf, objection } from './neighbours.ts';
 import { maxPreflightAgeMs, type PlannerInput } from './planner-input.ts';
 import { groupsInTheWay } from './yielding.ts';
+import { causeIn, lackForMove, lacksNeed } from './standby-lacks.ts';
 
 export type Candidate = {
   readonly node: NodeId;
@@ -77,7 +78,9 @@ export function candidatesFor(
 export function ranking(question: PlacementQuestion): readonly Candidate[] {
   const { state, group } = question;
   if (inMaintenance(state, group) && homeOf(state, group) === null) return [];
-  const candidates = placementOrder(state, group).map((member) => judge(question, member));
+  const judged = placementOrder(state, group).map((member) => judge(question, member));
+  const isPlanned = question.isPlanned && group.phase === 'serving';
+  const candidates = isPlanned ? withoutLacking(question, judged) : judged;
   return sortedBy(candidates, (candidate, place) => rankOf(question, candidate, place));
 }
 
@@ -151,14 +154,12 @@ function judge(question: PlacementQuestion, member: MemberState): Candidate {
   if (lasting !== null) return no('GIVEN_UP', `failed with ${lasting.code}`);
   const last = faults.at(-1);
   const warning = warningAbout(question.view, group, node);
-  if (question.isPlanned && group.phase === 'serving' && lacksNeed(question.view, group, node))
-    return no(
-      'SERVICE_NEED_MISSING',
-      `lacks ${preflightFor(seen, group.definition.group)?.detail ?? 'what the data need'}`,
-    );
   const buts = [
     ...(displaces.length === 0 ? [] : [`${displaces.join(', ')} must stop there first`]),
     ...(warning === null ? [] : [`warns of ${warning}`]),
+    ...(warning === null
+      ? []
+      : [`warns of ${causeIn(preflightFor(seen, group.definition.group), warning)}`]),
     ...(last === undefined ? [] : [`failed ${times(failures)} with ${last.code}`]),
     ...(quarantined ? ['is in quarantine: it died several times lately'] : []),
   ];
@@ -166,11 +167,24 @@ function judge(question: PlacementQuestion, member: MemberState): Candidate {
   return { ...known, eligible: true, code: null, why, ...(displaces.length > 0 && { displaces }) };
 }
 
-/** The node lacks a locale, a library or a file with which the owner serves the data. */
-function lacksNeed(view: View, group: GroupState, node: NodeId): boolean {
-  return (
-    preflightFor(nodeView(view, node), group.definition.group)?.code === 'SERVICE_NEED_MISSING'
+/**
+ * Bars the nodes that lack something with which the owner serves. During an upgrade of the packages, the last owner
+ * must be able to leave for a node with newer files.
+ */
+function withoutLacking(
+  { state, view, group }: PlacementQuestion,
+  candidates: readonly Candidate[],
+): readonly Candidate[] {
+  const lacks = candidates.map(({ node }) => lackForMove(state, view, group, node));
+  const hasEqual = candidates.some(
+    ({ node, eligible }, at) => eligible && node !== group.owner && lacks[at] === null,
   );
+  return candidates.map((candidate, at) => {
+    const lack = lacks[at] ?? null;
+    const isBarred =
+      candidate.eligible && lack !== null && (hasEqual || lack.code !== 'FILES_NEWER');
+    return isBarred ? { ...candidate, eligible: false, ...lack } : candidate;
+  });
 }
 
 /**
@@ -213,7 +227,10 @@ function ineligibility(
   if (told === null)
     return { code: 'PREFLIGHT_UNKNOWN', why: 'has not reported whether it is eligible' };
   if (!told.eligible)
-    return { code: told.code ?? 'NODE_NOT_ELIGIBLE', why: told.code ?? 'not eligible' };
+    return {
+      code: told.code ?? 'NODE_NOT_ELIGIBLE',
+      why: causeIn(told, told.code ?? 'not eligible'),
+    };
   return told.ageMs <= maxPreflightAgeMs
     ? null
     : { code: 'PREFLIGHT_STALE', why: `last verified ${Math.round(told.ageMs)} ms ago` };
@@ -240,8 +257,8 @@ function rankOf(
 }
 
 /**
- * A node that lacks a need of the data comes after all others, but only until those have failed since the last start.
- * Otherwise it would never get its turn.
+ * A node that lacks a need of the data, or whose files differ, comes after all others, but only until those have
+ * failed since the last start. Otherwise it would never get its turn.
  */
 function isSecondChoice({ view, group }: PlacementQuestion, node: NodeId): boolean {
   if (lacksNeed(view, group, node)) return true;

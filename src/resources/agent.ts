@@ -174,7 +174,7 @@ export type Outcome = {
   readonly recoveryMs?: Millis;
   /** `stop` only: it is down, but a process was killed, and its data may be half-written. */
   readonly byForce?: boolean;
-  /** The user or program that this node lacks. */
+  /** The user or program that this node lacks. A standby's verdict has it in place of `detail`. */
   readonly missing?: string;
 };
 
@@ -193,6 +193,11 @@ export type ResourceAgent = {
    * maintenance.
    */
   stopStray?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
+  /**
+   * The local files that the resource depends on, beyond those that its parameters name (`local-files/README.md`).
+   * Every node is asked every few seconds, also the owner. May reject.
+   */
+  localFiles?(definition: ResourceDefinition, context: ActionContext): Promise<readonly string[]>;
   /** Disks only: the names under which the storage knows this node now, sorted. */
   initiators?(definition: ResourceDefinition): readonly string[];
   /** Addresses only: whether another running machine answers for it. The timeout is for one question. May reject. */

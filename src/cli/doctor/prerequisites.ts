@@ -3,11 +3,14 @@
 import { servicesOf } from '../../cluster/data-past.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
 import { volumesUsedBy } from '../../cluster/volume-queries.ts';
+import { isProblemCode } from '../../lib/error.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
+import { OF_FILES } from '../../lib/standby-warnings.ts';
 import type { GroupStatus } from '../../operator/api/operator.ts';
 import { hasHiddenValues } from '../../operator/server/disclosure.ts';
 import { type HostFacts, hostFacts } from '../../resources/prerequisites/host-facts.ts';
 import {
+  type Lack,
   type Needs,
   resourcesBeside,
   survey,
@@ -18,6 +21,9 @@ import { type Defined, resourcesOf } from './disks.ts';
 import { type Findings, findingsOf } from './finding.ts';
 
 type Groups = readonly Pick<GroupStatus, 'group' | 'owner' | 'preflight'>[];
+
+/** A node has this verdict for a moment after each move. */
+const PASSING = 'RESOURCE_HELD';
 
 const { good, unknown, warning, failure } = findingsOf('services');
 
@@ -50,6 +56,7 @@ export async function examinePrerequisites(
         ),
       ),
       ...(known?.owner === node ? await remarksAbout(needs) : []),
+      ...verdictsAbout(known, node, lacks),
     ];
     const others = known?.preflight.filter(({ code }) => code === 'USER_DIFFERS') ?? [];
     return others.length === 0 ? own : [...own, await differing(needs, others, host)];
@@ -62,6 +69,18 @@ export async function examinePrerequisites(
     ];
   }
   return found.length > 0 ? found : [good('the groups lack no user, program or port here')];
+}
+
+/** What the daemon's own check has found here, and on which nodes the local files differ. */
+function verdictsAbout(known: Groups[number] | undefined, self: string, told: readonly Lack[]) {
+  return (known?.preflight ?? []).flatMap(({ node, eligible, code, detail }) => {
+    if (code === null || !isProblemCode(code) || detail === undefined) return [];
+    const isOwn = node === self && code !== PASSING;
+    if (!(isOwn || OF_FILES.includes(code)) || told.some((lack) => lack.code === code)) return [];
+    const what = eligible ? `may not work on ${node}` : `cannot start on ${node}`;
+    const text = `${known?.group} ${what}: ${code} (${detail})`;
+    return (eligible ? warning : failure)(text, PROBLEMS[code].remedy);
+  });
 }
 
 async function remarksAbout({ group, resources }: Needs): Promise<Findings> {

@@ -9,7 +9,8 @@ import type { Heartbeat, LocalGroup } from '../../detector/heartbeat.ts';
 import { isAlone, isAnyLinked } from '../../detector/reach.ts';
 import { isHeardBy, type View, withSelf } from '../../detector/view.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../../lib/ids.ts';
-import { type Context, Part } from '../context.ts';
+import { shortened } from '../../lib/shortened.ts';
+import { type Context, Part, type PreflightResult } from '../context.ts';
 import { type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 import { LastServed } from './last-served.ts';
@@ -36,6 +37,9 @@ type DetectionEvent =
 const NEW_FOR_MS: Millis = 5_000;
 /** This many fit into a frame that a third node relays. */
 const MOST_STALLED = 8;
+/** The characters for the causes of all verdicts together, and the least that one of them gets. */
+const ALL_DETAILS = 2_000;
+const SHORT_DETAIL = 60;
 
 export class Detection extends Part<keyof Node> {
   nextDeadlineMs: Millis = 0;
@@ -154,7 +158,7 @@ export class Detection extends Part<keyof Node> {
     const isOffering = groups.acceptsGroups && !members.isRemoved;
     const hindrance = raft.logProblem === 'DATA_DISK_FULL' ? raft.logProblem : null;
     const read = (only?: readonly GroupId[]): GroupStatus => ({
-      preflight: (isOffering ? preflight.verdicts(only) : []).map(
+      preflight: withShortDetails(isOffering ? preflight.verdicts(only) : []).map(
         ({ group, eligible, code, detail, atMs }) => ({
           group,
           eligible: eligible && hindrance === null,
@@ -191,6 +195,17 @@ export class Detection extends Part<keyof Node> {
       (node === sender?.node ? sender : this.lastSignOf(node, now)).atMs;
     this.lastServed.follow(this.view(now, groups), groups, heardMs);
   }
+}
+
+/** If a node refuses many groups, their causes share the space in a heartbeat. */
+function withShortDetails(verdicts: readonly PreflightResult[]): readonly PreflightResult[] {
+  const count = verdicts.reduce((sum, { detail }) => sum + Number(detail !== undefined), 0);
+  const limit = Math.max(SHORT_DETAIL, Math.floor(ALL_DETAILS / count));
+  return verdicts.map((verdict) =>
+    verdict.detail === undefined
+      ? verdict
+      : { ...verdict, detail: shortened(verdict.detail, limit) },
+  );
 }
 
 function lineAbout({ node, state, proof, isDark }: OfKind<Effect, 'node-changed'>): Effect {

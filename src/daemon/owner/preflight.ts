@@ -19,7 +19,7 @@ import type { NodeEvent, OfKind } from '../events.ts';
 import { isNewcomer } from '../members/admission.ts';
 
 export type PreflightEvent =
-  | OfKind<NodeEvent, 'deadline' | 'preflight-checked' | 'guardian-state'>
+  | OfKind<NodeEvent, 'deadline' | 'preflight-checked' | 'files-compared' | 'guardian-state'>
   | OfKind<Effect, 'applied' | 'group-ended' | 'dark'>;
 
 /** A round with more groups is spread over the interval. */
@@ -74,6 +74,7 @@ export class Preflight extends Part<'config' | 'replica' | 'raft' | 'witness' | 
         this.guardian = event.state;
         return [...this.known.keys()].map((group) => ({ kind: 'report-changed', group }));
       case 'group-ended':
+      case 'files-compared':
         return this.check(event.group, now);
       case 'applied':
         return [...this.resolveDoubts(now), ...this.applied(event, now)];

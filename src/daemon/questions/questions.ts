@@ -9,6 +9,7 @@ import type { QuestionMessage } from '../../mesh/control.ts';
 import type { Question, Reply } from '../../mesh/question.ts';
 import type { OfKind } from '../events.ts';
 import { isAboutMirror, type LocalMirrors } from '../mirror/io/local-mirrors.ts';
+import { type FileComparison, isAboutFiles } from '../owner/io/file-comparison.ts';
 import { isAboutReplica } from '../replica/io/local-replicas.ts';
 import type { Ports } from '../world.ts';
 import { type Encryption, isAboutEncryption } from './encryption.ts';
@@ -23,6 +24,7 @@ export class Questions {
   readonly #ports: Ports;
   readonly #mirrors: Pick<LocalMirrors, 'answer' | 'replicas'> | undefined;
   readonly #encryption: Pick<Encryption, 'answer'> | undefined;
+  readonly #files: Pick<FileComparison, 'answer'> | undefined;
   /** The key is the asked node and the request id. */
   readonly #asked = new Map<string, (reply: Reply) => void>();
   /** Equal questions share one answer. */
@@ -33,7 +35,9 @@ export class Questions {
     ports: Ports,
     mirrors?: Pick<LocalMirrors, 'answer' | 'replicas'>,
     encryption?: Pick<Encryption, 'answer'>,
+    files?: Pick<FileComparison, 'answer'>,
   ) {
+    this.#files = files;
     this.#encryption = encryption;
     this.#ports = ports;
     this.#mirrors = mirrors;
@@ -89,6 +93,8 @@ export class Questions {
         .catch((error) => failed(messageOf(error)));
     if (this.#encryption !== undefined && isAboutEncryption(question))
       return await this.#encryption.answer(question).catch((error) => failed(messageOf(error)));
+    if (this.#files !== undefined && isAboutFiles(question))
+      return await this.#files.answer(question).catch((error) => failed(messageOf(error)));
     if (inspect === undefined) return failed('it answers no questions');
     const key = JSON.stringify(question);
     if (this.#answering.size >= MOST_AT_ONCE && !this.#answering.has(key))

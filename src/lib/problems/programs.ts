@@ -6,6 +6,25 @@ export const PROGRAMS = {
     cause: 'an application responds, but is degraded or rejects its health probe',
     remedy: "check the probe's output in the message; the group keeps running",
   },
+  ENVIRONMENT_FILE_INVALID: {
+    cause: "a line of this node's `environment-file` cannot be read",
+    remedy:
+      'correct that line on the node; write NAME=VALUE, with single quotes around an unusual value',
+  },
+  FILES_DIFFER: {
+    cause: "a local file of the group is not the same as on the group's owner",
+    remedy:
+      "copy the right file to the other node, or list it as '!/PATH' in the resource's `files` if it is meant to differ; until then, only a failover brings the group here",
+  },
+  FILES_NEWER: {
+    cause: "a package on this node has a newer unit, agent or other file than the group's owner",
+    remedy:
+      'upgrade the other nodes too; a planned move comes here once no standby has the older file',
+  },
+  FILES_TOO_MANY: {
+    cause: "the group's `files` have more than 1000 entries or 16 levels, so some are not compared",
+    remedy: "name only the settings, or leave a directory out with '!/PATH'",
+  },
   PROBE_UNPROVEN: {
     cause: 'a new probe has never succeeded; it restarts nothing, and a start uses the old probe',
     remedy: 'correct `readiness` or `monitor`, or run `holdfast apply --rollback GROUP`',

@@ -258,7 +258,8 @@ export function objections({
     const code = bar ?? checked?.code ?? null;
     if (code === null) return [];
     const what = bar === null ? `${group} may not work on ${node}` : `${node} cannot take ${group}`;
-    if (bar !== null && why !== bar) return { node, code, text: `${what}: ${why} (${code}).` };
+    if (bar !== null && !why.startsWith(bar))
+      return { node, code, text: `${what}: ${why} (${code}).` };
     const cause = isProblemCode(code) ? `: ${PROBLEMS[code].cause}` : '';
     const units = code === 'UNIT_STRAY' ? resources.flatMap(({ unit }) => unit ?? []) : [];
     const which = (checked?.code === code && checked.detail) || units.join(' or ');

@@ -8,6 +8,7 @@ import { failureText } from '../../cluster/apply/edits.ts';
 import { exceptFor } from '../../cluster/rollback.ts';
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { durationText } from '../../lib/duration.ts';
+import { STOPS_PLANNED_MOVES } from '../../lib/standby-warnings.ts';
 import { conditionText, votesOf } from '../api/alerts.ts';
 import type {
   ClusterStatus,
@@ -176,7 +177,12 @@ function outlook(status: ClusterStatus, group: GroupStatus): string {
   if (modes.includes('standby') || group.phase === 'releasing')
     return `It is due to move away from ${owner}.`;
   const eligible = candidates.flatMap(({ node, code }) => (code === null ? node : []));
-  const clean = eligible.filter((node) => !failures.some((failure) => failure.node === node));
+  const lacking = eligible.filter((node) =>
+    group.preflight.some((told) => told.node === node && STOPS_PLANNED_MOVES.includes(told.code)),
+  );
+  const clean = eligible.filter(
+    (node) => !lacking.includes(node) && !failures.some((failure) => failure.node === node),
+  );
   if (clean.length > 0) {
     const { voters, heard } = votesOf(status, owner);
     const too = heard + 1 < voters ? ' too' : '';
@@ -191,6 +197,8 @@ function outlook(status: ClusterStatus, group: GroupStatus): string {
     );
     return `${free.join(' or ')} could take it ${when}.${risk}`;
   }
+  if (lacking.length > 0)
+    return `${lacking.join(' or ')} could try it, but differs from ${owner}, so it may not work there.`;
   if (eligible.length > 0)
     return `Only ${eligible.join(' or ')} could try it, and it has failed there before.`;
   const lagging = group.mirrors?.find(({ state }) => state !== 'redundant');

@@ -16,6 +16,7 @@ import { answer, type Operation, stateOf, viewOf } from '../context.ts';
 import { backlogText } from '../explain/backlog-text.ts';
 import { mirrorStatuses, reportsByLeg } from '../status/mirror-status.ts';
 import { apply } from './apply.ts';
+import { compareFilesNow } from './compare-files.ts';
 import { setMode } from './modes.ts';
 import { holdersOfData, type NextStart, whyNoNextStart } from './next-start.ts';
 import { currentState, forgetFailures, order, refusal } from './order.ts';
@@ -29,7 +30,11 @@ export const move: Operation<'move'> = async (
   const { driver, world } = runtime;
   const about = { group, to: to ?? 'any' };
   const known = groupOf(stateOf(runtime), group);
-  if (known !== null) await requireNextStart(runtime, known, 'RESTART_UNSAFE');
+  if (known !== null)
+    await Promise.all([
+      requireNextStart(runtime, known, 'RESTART_UNSAFE'),
+      compareFilesNow(runtime, known),
+    ]);
   const state = stateOf(runtime);
   const view = driver.detection.view(world.clock.now(), withTiedGroups(state, group));
   const question = { state, view, maxPreflightAgeMs: maxPreflightAgeMs(driver.config) };

@@ -16,6 +16,7 @@ import type { Runtime } from '../../daemon/runtime.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import { isHeard } from '../context.ts';
+import { compareFilesNow } from './compare-files.ts';
 
 export type NextStart = {
   /** The running services and containers that would stop. Default: all. */
@@ -79,7 +80,10 @@ export async function checkBeforeDrain(runtime: Runtime, node: NodeId): Promise<
   const untilMs = world.clock.now() + DRAIN_CHECK_MS;
   for (const group of Object.values(driver.replica.state.groups)) {
     if (group.owner !== node || world.clock.now() >= untilMs) continue;
-    const detail = await whyNoNextStart(runtime, group);
+    const [detail] = await Promise.all([
+      whyNoNextStart(runtime, group),
+      compareFilesNow(runtime, group),
+    ]);
     const isUnlogged =
       driver.replica.state.level < CONTAINER_LEVEL && containersOf(group.definition).length > 0;
     if (detail !== null && isUnlogged) throw new HoldfastError('RESTART_UNSAFE', { detail });

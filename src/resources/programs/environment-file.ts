@@ -7,10 +7,10 @@
  *
  * Reference: systemd.exec(5), "EnvironmentFile=".
  */
+import { HoldfastError } from '../../lib/error.ts';
+import { failure, type Result, success } from '../../lib/result.ts';
 import { readSecretText } from '../../linux/host/secret-file.ts';
 import type { Variables } from '../../linux/process/variables.ts';
-import type { Action } from '../base-agent.ts';
-import { misconfigured } from '../parameters.ts';
 
 const IGNORED = /^[ \t]*([#;].*)?$/;
 const NAMED = /^[ \t]*(?<name>[A-Za-z_]\w*)=[ \t]*(?<value>[^\0]*?)[ \t]*$/;
@@ -20,24 +20,41 @@ const PLAIN = /^(?!['"])[^\\]*$/;
 /**
  * Empty where the resource has no such file.
  *
- * @throws HoldfastError SECRET_FILE_EXPOSED, SECRET_FILE_UNREADABLE, RESOURCE_MISCONFIGURED
+ * @throws HoldfastError SECRET_FILE_EXPOSED, SECRET_FILE_UNREADABLE, ENVIRONMENT_FILE_INVALID
  */
-export async function readEnvironmentFile(
-  resource: Pick<Action, 'name' | 'type'> & {
-    readonly parameters: { readonly 'environment-file'?: string | undefined };
-  },
-): Promise<Variables> {
+export async function readEnvironmentFile(resource: {
+  readonly parameters: { readonly 'environment-file'?: string | undefined };
+}): Promise<Variables> {
   const path = resource.parameters['environment-file'];
   if (path === undefined) return {};
-  const lines = (await readSecretText(path)).split(/\r?\n/);
-  const entries = lines.flatMap((line, at): (readonly [string, string])[] => {
-    if (IGNORED.test(line)) return [];
+  const read = variablesInText(await readSecretText(path));
+  if (read.ok) return read.value;
+  const detail = `line ${read.error.line} of ${path} ${read.error.cause}`;
+  throw new HoldfastError('ENVIRONMENT_FILE_INVALID', { detail });
+}
+
+type BadLine = { readonly code: 'BAD_LINE'; readonly line: number; readonly cause: string };
+
+export function variablesInText(text: string): Result<Variables, BadLine> {
+  const entries: (readonly [string, string])[] = [];
+  for (const [at, line] of text
+    .replace(/^\uFEFF/, '')
+    .split(/\r?\n/)
+    .entries()) {
+    if (IGNORED.test(line)) continue;
     const entry = entryIn(line);
-    if (entry !== null) return [entry];
-    const why = `line ${at + 1} of ${path} is not NAME=VALUE (a backslash needs single quotes)`;
-    throw misconfigured(resource, 'environment-file', why);
-  });
-  return Object.fromEntries(entries);
+    if (entry === null) return failure({ code: 'BAD_LINE', line: at + 1, cause: faultOf(line) });
+    entries.push(entry);
+  }
+  return success(Object.fromEntries(entries));
+}
+
+function faultOf(line: string): string {
+  if (/^\s*export\s/.test(line)) return 'begins with `export`, which only a shell knows';
+  if (!NAMED.test(line)) return 'is not NAME=VALUE';
+  return line.includes('\\')
+    ? 'has a backslash outside single quotes'
+    : 'has a quote that does not end with the value';
 }
 
 function entryIn(line: string): readonly [string, string] | null {

@@ -8,18 +8,17 @@ import type { GroupId, Millis } from '../../../lib/ids.ts';
 import type { Outcome } from '../../../resources/agent.ts';
 import type { Output } from '../../effects.ts';
 import type { OfKind } from '../../events.ts';
-import type { Ports } from '../../world.ts';
 import { probeAddresses } from './address-probe.ts';
 import { type ActionHooks, Executor } from './executor.ts';
 import { Flusher } from './flusher.ts';
 import { Leftovers } from './leftovers.ts';
 import { MountPointWatch } from './mount-point-watch.ts';
 import { longestWaits } from './owner-waits.ts';
-import { PreflightProbe } from './preflight-probe.ts';
+import { PreflightProbe, type ProbePorts } from './preflight-probe.ts';
 import { Reloader } from './reloader.ts';
 import { Watcher } from './watcher.ts';
 
-type AgentsPorts = Ports &
+type AgentsPorts = ProbePorts &
   Pick<ActionHooks, 'beforeAction' | 'afterSuccess'> & {
     /** What the agent of the earlier daemon has noted about an inherited resource. */
     readonly noteOf: (group: GroupId, resource: string) => unknown;

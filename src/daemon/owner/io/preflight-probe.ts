@@ -16,34 +16,37 @@ import { definitionUpTo } from '../../../cluster/up-to.ts';
 import { volumeDirectoriesOf } from '../../../cluster/volume-queries.ts';
 import { WITHDRAWN } from '../../../lib/clock.ts';
 import type { GroupId } from '../../../lib/ids.ts';
+import { STOPS_PLANNED_MOVES } from '../../../lib/standby-warnings.ts';
 import { type DataRecords, OK, type Outcome, type Progress } from '../../../resources/agent.ts';
 import { classOf } from '../../../resources/manifests.ts';
 import { resourcesBeside, type Survey } from '../../../resources/prerequisites/survey.ts';
 import type { GroupContext } from '../../effects.ts';
 import type { Ports } from '../../world.ts';
 import { contextOf } from '../group-context.ts';
+import { causeOf } from '../verdict-cause.ts';
 import { callAgent, failed } from './call-agent.ts';
 import type { Executor } from './executor.ts';
+import type { FileComparison } from './file-comparison.ts';
 import type { Leftovers } from './leftovers.ts';
 
 /** A check may take this many intervals. Then the node counts as ineligible. */
 const TIMEOUT = 5;
-/** Of a missing user or program. A heartbeat must fit one such name for each of its groups. */
-const MOST_NAME_BYTES = 60;
 const HELD = failed('RESOURCE_HELD', 'an action still runs');
 const SLOW_DISK = failed('DISK_SLOW', 'the disk has not answered its check');
 /** What a disk or a mirror answers while a file system on it is alive. */
 const NOT_IDLE = ['DISK_MOUNTED', 'DISK_HAS_HOLDERS', 'DISK_IN_USE'];
 
+export type ProbePorts = Ports & { readonly files?: Pick<FileComparison, 'look' | 'verdictOn'> };
+
 export class PreflightProbe {
-  readonly #ports: Ports;
+  readonly #ports: ProbePorts;
   readonly #executor: Executor;
   readonly #leftovers: Leftovers;
   readonly #stop = new AbortController();
   /** `group/resource` of each stray that is stopping. */
   readonly #strays = new Set<string>();
 
-  constructor(ports: Ports, executor: Executor, leftovers: Leftovers) {
+  constructor(ports: ProbePorts, executor: Executor, leftovers: Leftovers) {
     this.#ports = ports;
     this.#executor = executor;
     this.#leftovers = leftovers;
@@ -52,6 +55,7 @@ export class PreflightProbe {
   /** Always ends with a `preflight-checked` event. */
   async check(group: GroupId): Promise<void> {
     const context = this.#context(group);
+    this.#ports.files?.look(group);
     const surveying = context === null ? undefined : this.#survey(context);
     const needed = this.#needed(context);
     const others = context?.resources.filter((resource) => !needed.includes(resource)) ?? [];
@@ -65,15 +69,16 @@ export class PreflightProbe {
         ({ isCertain, resource }) => isCertain && !others.some(({ name }) => name === resource),
       );
     const code = bar === undefined ? null : (bar.code ?? 'NODE_NOT_ELIGIBLE');
-    // The planner keeps planned moves away from a node with this warning, so no guess may hide it.
-    const need = outcomes.find((outcome) => outcome.code === 'SERVICE_NEED_MISSING');
+    // The planner keeps planned moves away from a node with one of these warnings, so no guess may hide it.
+    const ofFiles = this.#ports.files?.verdictOn(group) ?? OK;
+    const need = [...outcomes, ofFiles].find(({ code }) => STOPS_PLANNED_MOVES.includes(code));
     const ofMountPoints = this.#ports.mountPoints?.judge(context?.resources ?? []) ?? OK;
     const doubt =
       need ??
       lacks[0] ??
-      [...outcomes, ...warnings, ofMountPoints].find((outcome) => outcome.code !== null);
+      [...outcomes, ...warnings, ofMountPoints, ofFiles].find((outcome) => outcome.code !== null);
     const warning = code === null ? doubt?.code : undefined;
-    const detail = (bar ?? doubt)?.missing?.replace(/[^ -~]/g, '?').slice(-MOST_NAME_BYTES);
+    const detail = causeOf(bar ?? doubt ?? OK);
     const initiators = this.#context(group)
       ?.resources.map(
         (resource) => this.#ports.agents.get(resource.type)?.initiators?.(resource) ?? [],

@@ -8,6 +8,7 @@ import { monotonicClock } from '../../../linux/clock.ts';
 import type { Logger } from '../../../linux/logger/logger.ts';
 import { PacketFilter } from '../../../linux/network/packet-filter.ts';
 import type { ResourceAgent } from '../../../resources/agent.ts';
+import { Fingerprints } from '../../../resources/local-files/fingerprints.ts';
 import type { AgentTools } from '../../../resources/manifest.ts';
 import { MANIFESTS } from '../../../resources/manifests.ts';
 import { Prerequisites } from '../../../resources/prerequisites/prerequisites.ts';
@@ -18,7 +19,7 @@ import type { World } from '../../world.ts';
 export async function productionAgents(
   config: NodeConfig,
   logger: Logger,
-): Promise<Pick<World, 'agents' | 'prerequisites' | 'mountPoints'>> {
+): Promise<Pick<World, 'agents' | 'prerequisites' | 'mountPoints' | 'fingerprints'>> {
   const clock = monotonicClock;
   const logDirectory = join(config.dataDirectory, 'output');
   await mkdir(logDirectory, { recursive: true, mode: 0o750 }).catch((cause: unknown) => {
@@ -42,5 +43,5 @@ export async function productionAgents(
   const agents = new Map<string, ResourceAgent>();
   for (const [type, { createAgent }] of MANIFESTS)
     if (createAgent !== null) agents.set(type, await createAgent(tools));
-  return { agents, prerequisites, mountPoints };
+  return { agents, prerequisites, mountPoints, fingerprints: () => new Fingerprints() };
 }

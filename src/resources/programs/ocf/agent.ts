@@ -8,7 +8,7 @@
  * Reference: OCF Resource Agent API 1.1.
  */
 
-import { isDisk } from '../../../cluster/definition.ts';
+import { isDisk, type ResourceDefinition } from '../../../cluster/definition.ts';
 import { withNeeds } from '../../../cluster/dependencies.ts';
 import { durationText } from '../../../lib/duration.ts';
 import { isEqual } from '../../../lib/equal.ts';
@@ -20,7 +20,7 @@ import { isPopulated } from '../../../linux/process/cgroup.ts';
 import { addRemark } from '../../../linux/process/program-log.ts';
 import { type Variables, variablesIn } from '../../../linux/process/variables.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
-import { OK, type Outcome, type ResourceAgent } from '../../agent.ts';
+import { type ActionContext, OK, type Outcome, type ResourceAgent } from '../../agent.ts';
 import { type Action, BaseAgent, keyOf } from '../../base-agent.ts';
 import { FROZEN, failed, notRunning, outcomeOf, stillRuns } from '../../outcome.ts';
 import { misconfigured } from '../../parameters.ts';
@@ -106,6 +106,10 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     await this.#program(action).metaData(action.signal);
     return OK;
   });
+
+  async localFiles(definition: ResourceDefinition, context: ActionContext) {
+    return [this.#program(this.action(definition, context)).path];
+  }
 
   protected async onPreflight(action: OcfAction): Promise<Outcome> {
     const key = keyOf(action);

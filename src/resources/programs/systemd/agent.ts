@@ -42,7 +42,16 @@ import { STRAGGLERS_KILLED, stragglersEnd } from '../stragglers.ts';
 import { DAEMON_UNIT, DropIns, mayAskForTime } from './drop-in.ts';
 import { systemdSchema } from './manifest.ts';
 import { Systemctl, type UnitAction, unitOf } from './systemctl.ts';
-import { describe, ended, hasEnded, hasJob, isDown, isUp, type UnitState } from './unit-state.ts';
+import {
+  describe,
+  ended,
+  filesOf,
+  hasEnded,
+  hasJob,
+  isDown,
+  isUp,
+  type UnitState,
+} from './unit-state.ts';
 
 export type SystemdOptions = {
   readonly clock: Clock;
@@ -123,6 +132,12 @@ export class SystemdAgent extends BaseAgent<typeof systemdSchema> {
   };
 
   readonly checkPresent = this.verb(async (action) => usable(await this.#systemctl.state(action)));
+
+  async localFiles(definition: ResourceDefinition, context: ActionContext) {
+    const action = this.action(definition, context);
+    const own = this.#dropIns.pathOf(unitOf(action));
+    return filesOf(await this.#systemctl.lastState(action)).filter((path) => path !== own);
+  }
 
   protected async onPreflight(action: UnitAction): Promise<Outcome> {
     const state = await this.#systemctl.state(action);

@@ -25,6 +25,8 @@ export class Systemctl {
   /** The program, with options that always go with it. */
   readonly command: readonly string[];
   readonly #clock: Clock;
+  /** By unit. */
+  readonly #lastStates = new Map<string, UnitState>();
 
   constructor(command: readonly string[], clock: Clock) {
     this.command = command;
@@ -36,7 +38,14 @@ export class Systemctl {
     const argv = ['show', ALL_PROPERTIES, '--', unitOf(action)];
     const { stdout, stderr, status } = await this.ask(argv, action, timeoutMs);
     if (status !== 0) throw new HoldfastError('SYSTEMD_SILENT', { detail: stderr.trim() });
-    return parseState(stdout);
+    const state = parseState(stdout);
+    this.#lastStates.set(unitOf(action), state);
+    return state;
+  }
+
+  /** As the last monitor or preflight check has seen it. @throws the errors of `state` */
+  async lastState(action: UnitAction): Promise<UnitState> {
+    return this.#lastStates.get(unitOf(action)) ?? (await this.state(action));
   }
 
   /** The units that pull this one in, directly or through others. @throws the errors of `state` */

@@ -26,6 +26,9 @@ const PROPERTIES = {
   requiredBy: 'RequiredBy',
   boundBy: 'BoundBy',
   wantedBy: 'WantedBy',
+  fragment: 'FragmentPath',
+  dropIns: 'DropInPaths',
+  environmentFiles: 'EnvironmentFiles',
 } as const;
 
 export type UnitState = Readonly<Record<keyof typeof PROPERTIES, string>>;
@@ -34,8 +37,20 @@ export type UnitState = Readonly<Record<keyof typeof PROPERTIES, string>>;
 export const ALL_PROPERTIES = `--property=${Object.values(PROPERTIES).join()}`;
 
 export function parseState(shown: string): UnitState {
-  const of = (key: string) => new RegExp(`^${key}=(.*)$`, 'm').exec(shown)?.[1] ?? '';
+  // Each environment file has a line of its own.
+  const of = (key: string) =>
+    Array.from(shown.matchAll(new RegExp(`^${key}=(.*)$`, 'gm')), ([, value]) => value).join('\n');
   return mapValues(PROPERTIES, of) as UnitState;
+}
+
+/** The unit's file, its drop-ins, and its environment files. */
+export function filesOf({ fragment, dropIns, environmentFiles }: UnitState): readonly string[] {
+  const environments = environmentFiles.replace(/ \(ignore_errors=\w+\)$/gm, '').split('\n');
+  // systemctl puts a path with a blank or a backslash in double quotes.
+  const listed = Array.from(dropIns.matchAll(/"((?:\\.|[^"])*)"|\S+/g), ([word, quoted]) =>
+    quoted === undefined ? word : quoted.replace(/\\(.)/g, '$1'),
+  );
+  return [fragment, ...listed, ...environments].filter((path) => path.startsWith('/'));
 }
 
 export function isDown({ active }: UnitState): boolean {

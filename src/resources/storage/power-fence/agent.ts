@@ -3,13 +3,14 @@
  * With `policy: best-effort`, the group also starts if every device fails. See `fencing/power/README.md`.
  */
 import { z } from 'zod';
+import type { ResourceDefinition } from '../../../cluster/definition.ts';
 import { askAgent } from '../../../fencing/power/fence-agent.ts';
 import { type PowerOutcome, powerFence } from '../../../fencing/power/power-fence.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import type { Epoch, Millis, NodeId } from '../../../lib/ids.ts';
 import { parseJson } from '../../../lib/json.ts';
 import { isInstalled } from '../../../linux/process/run.ts';
-import { NOT_RUNNING, OK, type Outcome } from '../../agent.ts';
+import { type ActionContext, NOT_RUNNING, OK, type Outcome } from '../../agent.ts';
 import { type Action, BaseAgent, keyOf } from '../../base-agent.ts';
 import type { AgentTools } from '../../manifest.ts';
 import { failed, noProgram } from '../../outcome.ts';
@@ -61,6 +62,15 @@ export class PowerFenceAgent extends BaseAgent<typeof committedPowerSchema> {
     this.#clock = options.clock;
     this.#log = options.log;
     this.#programs = options.programs ?? { ask: askAgent, isInstalled };
+  }
+
+  async localFiles(definition: ResourceDefinition, context: ActionContext) {
+    const { devices } = this.action(definition, context).parameters;
+    const commands = devices.flatMap(({ program, options }) => [
+      program,
+      options['passwd_script'] ?? options['password_script'] ?? '',
+    ]);
+    return commands.flatMap((command) => /^\/\S+/.exec(command)?.[0] ?? []);
   }
 
   protected async onPreflight({ parameters }: PowerAction): Promise<Outcome> {
