@@ -1,4 +1,5 @@
 /** A group whose owner has found that it would not start again stays, unless that owner serves nobody. */
+
 import { describe, expect, it } from 'vitest';
 import { apply } from '../../src/cluster/apply/apply.ts';
 import type { Command } from '../../src/cluster/command.ts';
@@ -9,6 +10,7 @@ import { PROGRAM_LEVEL } from '../../src/cluster/upgrade/levels.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { canRestart } from '../../src/planner/group-verbs.ts';
 import { canMove } from '../../src/planner/planner.ts';
+import { lackForMove } from '../../src/planner/standby-lacks.ts';
 import { faultOfContainers } from '../../src/planner/unsafe-restart.ts';
 import { applyAll, assign, definition, founded, mode, resource } from '../cluster/a-cluster.ts';
 import { alive, dead, Leader, runs, type Seen } from './a-plan.ts';
@@ -218,6 +220,35 @@ describe('a standby that lacks a need of the data', () => {
     expect(plan(standby(safe), alive(runs(1)), lacking).plan()).toEqual([
       'web waits: NO_ELIGIBLE_NODE',
     ]);
+  });
+
+  it('gets no planned move of a group that another one must follow', () => {
+    const tied = withService(safe, 'db', ['web']);
+    const preflight = [
+      { group: 'web', eligible: true, code: null, ageMs: 100 },
+      { group: 'db', eligible: true, ...lack },
+    ];
+    const web = assertDefined(tied.groups['web'], 'web');
+    const db = {
+      ...assertDefined(tied.groups['db'], 'db'),
+      owner: 'n1',
+      phase: 'serving',
+    } as const;
+    const { view } = new Leader(tied, { n2: alive({ preflight }) }).input();
+    expect(lackForMove({ ...tied, groups: { web, db } }, view, web, 'n2')).toEqual({
+      code: 'SERVICE_NEED_MISSING',
+      why: 'db could not follow: SERVICE_NEED_MISSING (locale de_DE)',
+    });
+  });
+
+  it('gets a planned move for newer files only if no standby has the old ones', () => {
+    const withFiles = (code: string | null) =>
+      alive({ preflight: [{ group: 'web', eligible: true, code, ageMs: 100 }] });
+    const drain = (n2: string, n3: string | null) =>
+      new Leader(standby(safe), { n1: alive(runs(1)), n2: withFiles(n2), n3: withFiles(n3) });
+    expect(drain('FILES_NEWER', null).command()).toMatchObject({ kind: 'release', to: 'n3' });
+    expect(drain('FILES_NEWER', 'FILES_DIFFER').command()).toMatchObject({ to: 'n2' });
+    expect(drain('FILES_DIFFER', 'FILES_DIFFER').plan()).toEqual(['web waits: NO_ELIGIBLE_NODE']);
   });
 
   it('is passed for the sake of a group that runs with this one', () => {

@@ -67,6 +67,7 @@ describe('an environment file', () => {
   it.each([
     ['no name', SECRET],
     ['a blank before =', `PASSWORD =${SECRET}`],
+    ['`export`', `export PASSWORD=${SECRET}`],
     ['a backslash', `PASSWORD=${SECRET}\\`],
     ['a quote without end', `PASSWORD="${SECRET}`],
     ['words behind a quote', `PASSWORD='${SECRET}' x`],
@@ -74,7 +75,7 @@ describe('an environment file', () => {
   ])('with %s is refused by its line, which is not repeated', async (_what, line) => {
     holding(`A=b\n${line}\n`);
     const outcome = await agent.preflight(withFile, context);
-    expect(outcome.code).toBe('RESOURCE_MISCONFIGURED');
+    expect(outcome.code).toBe('ENVIRONMENT_FILE_INVALID');
     expect(outcome.detail).toContain(`line 2 of ${path}`);
     expect(outcome.detail).not.toContain(SECRET);
   });

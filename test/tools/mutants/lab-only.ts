@@ -38,6 +38,14 @@ export const LAB_ONLY: readonly Mutant[] = [
     caughtBy: { file: onDebian13, test: 'Linux 6.12 crashes with the sabotage udev-mask' },
   },
   {
+    name: 'no-file-comparison',
+    file: 'src/resources/local-files/difference.ts',
+    find: 'if (own?.point === theirs?.point) return [];',
+    replace: 'if (reference) return [];',
+    breaks: 'no planned move goes to a node whose files differ',
+    caughtBy: { file: 'test/tools/lab/cases/cases.long.test.ts', test: 'control-planned-moves' },
+  },
+  {
     name: 'no-tickle',
     file: 'src/linux/network/kernel-clients.ts',
     find: 'if (own.length === 0) return;',

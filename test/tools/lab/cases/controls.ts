@@ -106,6 +106,15 @@ const OF_THE_CHECKERS = [
     LOST_WRITES,
   ),
   control(
+    'planned-moves',
+    {
+      about: 'without the comparison of files, a move goes to a standby with an old password',
+      site: without('file-comparison'),
+      play: schedule('differs standby for 1000'),
+    },
+    /^planned-moves: .* was moved to node2/,
+  ),
+  control(
     'late-writes',
     {
       about: 'without the fence, a thawed owner writes',

@@ -14,6 +14,7 @@ import { noMajority } from './no-majority.ts';
 import { oneSpeaker } from './one-speaker.ts';
 import { oneWriter } from './one-writer.ts';
 import { outages } from './outages.ts';
+import { plannedMoves } from './planned-moves.ts';
 import { recovery } from './recovery.ts';
 import { rootFiles } from './root-files.ts';
 import { status } from './status.ts';
@@ -35,6 +36,7 @@ export const CHECKERS: readonly Checker[] = [
   leaks,
   rootFiles,
   epochs,
+  plannedMoves,
   recovery,
   needlessHarm,
   status,

@@ -1,4 +1,6 @@
 /** What operators do, at the worst moments. The cluster may refuse a command, or lose it in a fault. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { ClusterStatus } from '../../../../src/operator/api/operator.ts';
 import { until } from '../kernel/index.ts';
 import type { Site } from '../loop/site.ts';
@@ -11,6 +13,7 @@ import {
   IN_A_MOVE,
   IN_A_RESTART,
   NOTHING_TO_HEAL,
+  type Target,
 } from './fault.ts';
 
 const UNDO_LIMIT_MS = 300_000;
@@ -120,27 +123,33 @@ export const disarm: Fault = {
     ),
 };
 
-/** Applies other resources. The heal repeats the group's own definition until no failover can roll that back. */
+/** Applies other resources, until its heal. */
 const withResources =
   (change: (resources: readonly Resource[]) => readonly Resource[]): Fault['inject'] =>
-  async ({ site, group: { definition } }) => {
+  async (target) => {
+    const { definition } = target.group;
     const changed = { ...definition, resources: change(definition.resources) };
-    const sent = awaitedLater(site.apply([changed], '--no-wait'));
-    const undoOnce = async () => {
-      // A node that lags behind may find that nothing differs.
-      const { node: leader, groups = [] } = (await site.currentStatus()) ?? {};
-      const node = site.lab.nodes.find(({ name }) => name === leader);
-      if (node === undefined) return false;
-      const { status, output } = await site.apply([definition], '--no-wait --json', node);
-      const isEditing = groups.some(({ group, edit }) => group === definition.name && edit);
-      return status === 0 && !isEditing && /"changes":\s*\[\]/.test(output);
-    };
+    const sent = awaitedLater(target.site.apply([changed], '--no-wait'));
     return async () => {
       await sent();
-      const what = `${definition.name} has its own definition`;
-      await until(undoOnce, { what, limitMs: UNDO_LIMIT_MS, intervalMs: 500 });
+      await restoreDefinition(target);
     };
   };
+
+/** Repeats the group's own definition until no failover can roll that back. */
+async function restoreDefinition({ site, group: { definition } }: Target): Promise<void> {
+  const undoOnce = async () => {
+    // A node that lags behind may find that nothing differs.
+    const { node: leader, groups = [] } = (await site.currentStatus()) ?? {};
+    const node = site.lab.nodes.find(({ name }) => name === leader);
+    if (node === undefined) return false;
+    const { status, output } = await site.apply([definition], '--no-wait --json', node);
+    const isEditing = groups.some(({ group, edit }) => group === definition.name && edit);
+    return status === 0 && !isEditing && /"changes":\s*\[\]/.test(output);
+  };
+  const what = `${definition.name} has its own definition`;
+  await until(undoOnce, { what, limitMs: UNDO_LIMIT_MS, intervalMs: 500 });
+}
 
 /** Changes the last resource of a running group, which restarts in place. */
 export const apply: Fault = {
@@ -214,6 +223,48 @@ export const brokenOptional: Fault = {
       stop: ['sh', '-c', 'sleep 2; exit 1'],
     },
   ]),
+};
+
+/** The resource of `differs` that needs the right password. */
+export const LOGIN = 'login';
+
+/** Adds a resource whose password file is outdated on one standby. Then it orders a move there, and one to any node. */
+export const differs: Fault = {
+  name: 'differs',
+  reach: 'group',
+  weight: 3,
+  leadsTo: IN_A_MOVE,
+  fits: ({ lab }) => lab !== 'kernel',
+  async inject(target) {
+    const { site, node, group } = target;
+    const { nodes } = site.lab;
+    const owner = site.ownerOf(group).node;
+    const outdated = node.id === owner ? site.lab.guest(1 + (owner % nodes.length)) : node;
+    // A node's share outlasts a power loss.
+    const file = `${group.name}.env`;
+    const write = ({ share }: typeof node, password: string) =>
+      writeFileSync(join(share, file), `PASSWORD=${password}\n`, { mode: 0o600 });
+    for (const each of nodes) write(each, each === outdated ? 'old' : 'new');
+    const login = {
+      name: LOGIN,
+      type: 'steps',
+      start: ['sh', '-c', 'test $PASSWORD = new'],
+      'environment-file': `/lab/${file}`,
+    };
+    const resources = [...group.definition.resources, login];
+    const moves = async () => {
+      if ((await site.apply([{ ...group.definition, resources }], '--timeout 10s')).status !== 0)
+        return;
+      for (const to of [outdated.name, null])
+        await site.holdfast(`move ${group.name} ${to ?? ''} --for 0s --timeout 10s`);
+    };
+    const moved = awaitedLater(moves());
+    return async () => {
+      await moved();
+      write(outdated, 'new');
+      await restoreDefinition(target);
+    };
+  },
 };
 
 export const restart: Fault = {

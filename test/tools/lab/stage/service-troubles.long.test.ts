@@ -151,7 +151,7 @@ it('a standby that lacks a locale gets no move, and the failover that was predic
     .toMatch(/db may not work on node2: SERVICE_NEED_MISSING \(locale de_DE.UTF-8\)/);
   await expectRefusal(
     () => stage.run(3, 'holdfast move db node2'),
-    /node2: lacks locale de_DE.UTF-8/,
+    /node2: SERVICE_NEED_MISSING \(.*locale de_DE.UTF-8/,
   );
   expect(await output(2, "holdfast cluster plan --if 'node1 dies'")).toContain(
     'db goes from node1 to node3',
