@@ -198,7 +198,7 @@ function styleProblems(source: Source): string[] {
 /** The folders of the three largest modules. A new one is a new subject, and gets a line in its module's page. */
 const SUBJECTS: Readonly<Record<string, readonly string[]>> = {
   daemon: [...DAEMON_SUBJECTS, 'questions', 'trace'],
-  resources: ['storage', 'network', 'programs', 'services', 'prerequisites'],
+  resources: ['storage', 'network', 'programs', 'services', 'prerequisites', 'local-files'],
   operator: ['api', 'server', 'orders', 'status', 'explain', 'metrics', 'notify', 'what-if'],
 };
 /** What joins the subjects. */

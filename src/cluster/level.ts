@@ -51,6 +51,7 @@ export const REPLICATED_LEVEL = 4;
 
 /** From this level on, a group counts its repairs, and `holdfast cleanup` forgets them (`repairs.ts`). */
 export const REPAIRS_LEVEL = 4;
+
 /** From this level on, the nodes compare their local files, and a resource may have `files`. */
 export const FILES_LEVEL = 4;
 

@@ -1,6 +1,6 @@
 /**
- * Reads the warnings of a standby that lacks something with which the owner serves: a locale, a library, a directory, or
- * the same local files. Such a node is the second choice in a failover, and no choice while the group still serves.
+ * Reads the warnings of a standby that lacks something with which the owner serves: a locale, a library, a directory,
+ * or the same local files. Such a node is the second choice in a failover, and no choice while the group still serves.
  */
 import type { ClusterState, GroupState } from '../cluster/state.ts';
 import type { Preflight } from '../detector/heartbeat.ts';

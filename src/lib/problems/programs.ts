@@ -14,7 +14,7 @@ export const PROGRAMS = {
   FILES_DIFFER: {
     cause: "a local file of the group is not the same as on the group's owner",
     remedy:
-      "copy the right file to the other node, or list it as '!/PATH' in the resource's `files` if it is meant to differ; until then, only a failover brings the group here",
+      "copy the right file to the other node; if it is meant to differ, add '!/PATH' to the resource's `files`",
   },
   FILES_NEWER: {
     cause: "a package on this node has a newer unit, agent or other file than the group's owner",

@@ -23,7 +23,6 @@ import type { Fingerprints, Reading } from '../../../resources/local-files/finge
 import { listingOf, mayHaveLocalFiles } from '../../../resources/local-files/listing.ts';
 import { mountsOf, resourcesBeside } from '../../../resources/prerequisites/survey.ts';
 import type { OfKind } from '../../events.ts';
-import type { Questions } from '../../questions/questions.ts';
 import type { Ports } from '../../world.ts';
 import { contextOf } from '../group-context.ts';
 
@@ -35,7 +34,7 @@ const LISTING_LIMIT_MS: Millis = 4_000;
 type ComparisonPorts = Pick<
   Ports,
   'agents' | 'clock' | 'dataRecords' | 'fingerprints' | 'node' | 'post' | 'secret'
-> & { readonly ask: Questions['ask'] };
+> & { ask(to: NodeId, question: OfKind<Question, 'files'>): Promise<OfKind<Reply, 'files'>> };
 
 type FilesQuestion = OfKind<Question, 'files' | 'compare-files'>;
 
