@@ -54,7 +54,9 @@ describe('a stray unit', () => {
     await cluster.clock.advance(2_000);
     const { history } = observer().driver.replica.state;
     const why = whyGroup(clusterStatus(observer(), '1'), history, 'g');
-    expect(JSON.stringify(why)).toContain('node2 cannot take g: UNIT_STRAY (db.service)');
+    expect(JSON.stringify(why)).toContain(
+      'node2 cannot take g: UNIT_STRAY (db.service is active here)',
+    );
     await cluster.clock.advance(STOP_MS);
     expect(cluster.serving()).toMatch(/node[23]/);
     expect(stops.toSorted()).toEqual(['node2', 'node3']);

@@ -6,12 +6,14 @@ import { STORAGE_TYPES } from '../../cluster/definition.ts';
 import { exceptFor } from '../../cluster/rollback.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { lasts } from '../../lib/problems.ts';
+import { STOPS_PLANNED_MOVES } from '../../lib/standby-warnings.ts';
 import type {
   ClusterStatus,
   GroupStatus,
   OrderAnswer,
   VolumeStatus,
 } from '../../operator/api/operator.ts';
+import { inParentheses } from '../../operator/explain/entry.ts';
 import {
   awaitedCopyText,
   isCatchingUp,
@@ -329,6 +331,14 @@ function legsRelease(
     });
 }
 
+/** Only the leader knows why a group that is served does not move. But every node has the standbys' warnings. */
+function lacksText({ preflight }: GroupStatus): string {
+  return preflight
+    .filter(({ code }) => STOPS_PLANNED_MOVES.includes(code))
+    .map(({ node, code, detail = '' }) => `${node}: ${code}${inParentheses(detail)}`)
+    .join('; ');
+}
+
 /** The groups that the node `had` are up elsewhere, and it has unmounted. A pinned group stays, with its volumes. */
 export function nodeEmpties(node: string, had: readonly string[]): Goal {
   const leaves = (status: ClusterStatus, group: GroupStatus): Progress => {
@@ -343,7 +353,7 @@ export function nodeEmpties(node: string, had: readonly string[]): Goal {
     if (!pinned)
       return waits(
         group,
-        `${name} is still on ${node}: ${awaitedCopyOf(group) ?? (withoutUsualCode(why) || 'no node has taken it yet')}`,
+        `${name} is still on ${node}: ${awaitedCopyOf(group) ?? (withoutUsualCode(why) || lacksText(group) || 'no node has taken it yet')}`,
       );
     return reached(
       name,

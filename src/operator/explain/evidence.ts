@@ -247,12 +247,7 @@ export function meaningOf(code: string): readonly Sentence[] {
 type Objection = { readonly node: string; readonly code: string; readonly text: string };
 
 /** What keeps the group off each other node, or may break it there. */
-export function objections({
-  group,
-  resources,
-  candidates,
-  preflight,
-}: GroupStatus): readonly Objection[] {
+export function objections({ group, candidates, preflight }: GroupStatus): readonly Objection[] {
   return candidates.flatMap(({ node, code: bar, why }) => {
     const checked = preflight.find((check) => check.node === node);
     const code = bar ?? checked?.code ?? null;
@@ -261,8 +256,7 @@ export function objections({
     if (bar !== null && !why.startsWith(bar))
       return { node, code, text: `${what}: ${why} (${code}).` };
     const cause = isProblemCode(code) ? `: ${PROBLEMS[code].cause}` : '';
-    const units = code === 'UNIT_STRAY' ? resources.flatMap(({ unit }) => unit ?? []) : [];
-    const which = (checked?.code === code && checked.detail) || units.join(' or ');
+    const which = (checked?.code === code && checked.detail) || '';
     return { node, code, text: `${what}: ${code}${inParentheses(which)}${cause}.` };
   });
 }

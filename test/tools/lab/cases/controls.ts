@@ -6,7 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { mostEpochsOfOneFault } from '../../epoch-bound.ts';
 import { STATUS_MAY_LAG_MS } from '../checkers/status.ts';
 import { DAEMON_PATTERN, daemonFiles } from '../daemon-command.ts';
-import { move } from '../faults/operator.ts';
+import { differs, move } from '../faults/operator.ts';
 import { applicationKill, daemonKill } from '../faults/process.ts';
 import { hostileUser } from '../faults/user.ts';
 import { LEDGER_PORT, LEDGER_PROGRAM } from '../lab-config.ts';
@@ -110,7 +110,7 @@ const OF_THE_CHECKERS = [
     {
       about: 'without the comparison of files, a move goes to a standby with an old password',
       site: without('file-comparison'),
-      play: schedule('differs standby for 1000'),
+      play: async (round) => await (await round.inject(differs, round.roles().standby))(),
     },
     /^planned-moves: .* was moved to node2/,
   ),

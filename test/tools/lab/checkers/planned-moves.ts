@@ -6,8 +6,7 @@ export const plannedMoves: Checker = {
   name: 'planned-moves',
   check({ history, assignments }) {
     const failures = (history ?? []).filter(
-      ({ event, detail }) =>
-        event === 'takeover-failed' && detail.includes(`STEP_FAILED: ${LOGIN}`),
+      ({ event, detail }) => event === 'takeover-failed' && detail.includes(`start of ${LOGIN}:`),
     );
     return failures.flatMap(({ group, epoch, node }) => {
       const isOfRound = assignments.some((assignment) => assignment.epoch === epoch);
