@@ -26,8 +26,8 @@ import type { GroupId, Millis, NodeId } from '../lib/ids.ts';
 import { lasts } from '../lib/problems.ts';
 import { followersOf, loadOf, objection } from './neighbours.ts';
 import { maxPreflightAgeMs, type PlannerInput } from './planner-input.ts';
-import { groupsInTheWay } from './yielding.ts';
 import { causeIn, lackForMove, lacksNeed } from './standby-lacks.ts';
+import { groupsInTheWay } from './yielding.ts';
 
 export type Candidate = {
   readonly node: NodeId;
@@ -156,7 +156,6 @@ function judge(question: PlacementQuestion, member: MemberState): Candidate {
   const warning = warningAbout(question.view, group, node);
   const buts = [
     ...(displaces.length === 0 ? [] : [`${displaces.join(', ')} must stop there first`]),
-    ...(warning === null ? [] : [`warns of ${warning}`]),
     ...(warning === null
       ? []
       : [`warns of ${causeIn(preflightFor(seen, group.definition.group), warning)}`]),
