@@ -6,8 +6,10 @@
  * that changes what a command does keeps the old result while `state.level` is lower. A new field or parameter
  * needs a case in `levelNeeded`, because an older release refuses it.
  */
+import { isEqual } from '../lib/equal.ts';
 import type { Command } from './command.ts';
 import { isMirror, isReplicated } from './mirror.ts';
+import { withoutRights } from './service-data.ts';
 import type { ClusterState } from './state.ts';
 import { FIRST_LEVEL, olderLevelNeeded } from './upgrade/levels.ts';
 
@@ -29,8 +31,8 @@ export const NEW_PROGRAM_LEVEL = 4;
 export const UNIT_LEVEL = 4;
 
 /**
- * From this level on, a record of data says how they sort text and where their server has listened. An operator can
- * accept a node that sorts differently.
+ * From this level on, a record of data says how they sort text, where their server has listened, and which rights it
+ * needs at local paths. An operator can accept a node that sorts differently.
  */
 export const COLLATION_LEVEL = 4;
 
@@ -102,6 +104,8 @@ function namesEncryption(command: Command): boolean {
 
 function usesNewerRecord(command: Command): boolean {
   if (command.kind !== 'record-data') return 'collationOf' in command;
+  const { needs = [] } = command.record;
+  if (!isEqual(needs, withoutRights(needs))) return true;
   return ['sorting', 'collationOf', 'ips'].some((key) => key in command.record);
 }
 

@@ -8,8 +8,10 @@ import { z } from 'zod';
 import { counter, epoch, fields, finite, list, name, table, text } from '../lib/schema.ts';
 
 const needSchema = fields({
-  kind: z.enum(['locale', 'library', 'file']),
+  kind: z.enum(['locale', 'library', 'file', 'directory', 'link']),
   name: text,
+  /** What the service's user may do with that path on the owner, as some of the letters `rwx`. */
+  rights: text.optional(),
   /** What uses it, such as `the database shop`. */
   of: text,
   /** A setting names it, so the server would not start or admit clients without it. */
@@ -19,6 +21,14 @@ const needSchema = fields({
 });
 /** Something that the data use on their node, and that does not move with the group (`resources/services/needs.ts`). */
 export type Need = z.infer<typeof needSchema>;
+
+/** The needs as release 0.3.0 knows them. It checks only that a path exists. */
+export function withoutRights(needs: readonly Need[]): readonly Need[] {
+  return needs.flatMap(({ rights: _, ...need }) => {
+    if (need.kind === 'link') return [];
+    return need.kind === 'directory' ? { ...need, kind: 'file' } : need;
+  });
+}
 
 const collationUseSchema = fields({ provider: z.enum(['libc', 'icu']), locale: text, of: text });
 /** A collation of the operating system by which the data are sorted. `of` is as in `Need`. */

@@ -6,6 +6,7 @@ import type { DataRecord } from '../../cluster/service-data.ts';
 import { assertDefined } from '../../lib/assert.ts';
 import { isWithin } from '../../linux/mounts.ts';
 import type { Action } from '../base-agent.ts';
+import { classOf } from '../manifests.ts';
 import { mountsOf } from '../prerequisites/survey.ts';
 import { mountPointOf } from '../storage/below.ts';
 import { parseCidr } from '../values.ts';
@@ -55,6 +56,10 @@ export function placeOf({ group, name, needs, resources, parameters }: Resource)
 export function homesOf(action: Resource): readonly string[] {
   const { copied } = placeOf(action);
   return copied === undefined ? mountsOf(action) : [copied];
+}
+
+export function followsPrograms({ resources, needs }: Resource): boolean {
+  return withNeeds(resources, needs).some((resource) => classOf(resource) === 'application');
 }
 
 /** Whether the address is new to the group, or an edit of `needs` has made it new to this server. */

@@ -25,6 +25,7 @@ import { auditOpening, refuseNewOpening, refuseOpenData, withoutLogin } from './
 import {
   checkPlaces,
   entriesOf,
+  holdsData,
   requireShared,
   type SharedStorage,
   sharedStorage,
@@ -50,6 +51,8 @@ export type DataOptions = StampOptions & {
   readonly node: NodeId;
   /** The mount points of the group. */
   readonly mountPoints: readonly string[];
+  /** Another program of the group starts before the service. */
+  readonly followsPrograms: boolean;
   /** From the manifest, for a program that does not sync all that it acknowledges. */
   readonly needsSyncMount: boolean;
   readonly names: ResourceNames;
@@ -155,7 +158,7 @@ export async function auditData(
     await noteFileOwners(options, inspection);
     const ofNode = await outcomeOf(() => checkNode(inspection));
     await inspection.audit?.();
-    const onlyRead = inspection.places.filter((place) => !isWritten(place));
+    const onlyRead = inspection.places.filter((place) => !holdsData(place));
     await checkPlaces([...((await inspection.readPlaces?.()) ?? []), ...onlyRead], storage, setup);
     requireSyncOption(inspection, refusals);
     if (verdict.kind === 'unknown' && finding !== null)
@@ -204,7 +207,7 @@ export async function prepareReload(options: DataOptions, inspection: Inspection
   if (!inspection.unsyncedSetting) return;
   const { site, setup, mountPoints } = options;
   const storage = await setup.wait(sharedStorage(mountPoints, site.copied));
-  const written = placesOf(site, inspection).filter(isWritten);
+  const written = placesOf(site, inspection).filter(holdsData);
   const need = { ...inspection, syncMounts: await checkPlaces(written, storage, setup) };
   requireSyncOption(need, await addSyncOption(need, setup));
 }
@@ -243,8 +246,6 @@ async function checkLikeStart(options: DataOptions) {
 
 /** If a user has put a link to a device in its place, this path opens nothing. */
 const onlyDirectory = (path: string) => `${path}/.`;
-
-const isWritten = ({ use }: Place) => use !== 'read';
 
 /** Changes nothing. */
 async function examine(options: DataOptions): Promise<Directory> {
@@ -338,7 +339,7 @@ async function inspect(
     ? refuseNewOpening(inspection, options)
     : refuseOpenData(inspection));
   const places = placesOf(site, inspection);
-  const mounts = await checkPlaces(places.filter(isWritten), storage, setup);
+  const mounts = await checkPlaces(places.filter(holdsData), storage, setup);
   const syncMounts = needsSyncMount || inspection.unsyncedSetting ? mounts : [];
   return { ...inspection, places, syncMounts };
 }
@@ -377,7 +378,7 @@ async function noteFileOwners(options: DataOptions, inspection: Inspection): Pro
   const record = options.record();
   if (record === null || inspection.fileOwners === undefined) return;
   const fileOwners = await localOwners(
-    await inspection.fileOwners(inspection.places.filter(isWritten)),
+    await inspection.fileOwners(inspection.places.filter(holdsData)),
   );
   if (!isEqual(fileOwners, record.fileOwners ?? []))
     await options.commit({ ...record, fileOwners });

@@ -8,6 +8,7 @@ import {
 } from '../../cluster/service-data.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
+import { asServiceUser } from '../../linux/process/user.ts';
 import { OK, type Outcome } from '../agent.ts';
 import {
   choose,
@@ -16,7 +17,7 @@ import {
   NOTHING_INSTALLED,
   readInstallation,
 } from './installation.ts';
-import { judgeStandby, missingHere } from './needs.ts';
+import { judgeStandby, type Lack, missingHere } from './needs.ts';
 import { as, type Service, type Site } from './port.ts';
 import { Recent } from './recent.ts';
 import { Setup } from './setup.ts';
@@ -57,10 +58,15 @@ export class Installations {
   }
 
   /** Looks now, with the rights of the service's user. */
-  async missing(site: Site, needs: readonly Need[]): Promise<readonly Need[]> {
-    const prefix = this.#service.needsRoot ? [] : as(site.account);
-    const setup = new Setup(null, AbortSignal.timeout(NEEDS_TIMEOUT_MS), prefix);
-    return await missingHere({ service: this.#service, site, setup }, needs);
+  async missing(site: Site, needs: readonly Need[]): Promise<readonly Lack[]> {
+    const { needsRoot } = this.#service;
+    const setup = new Setup(null, AbortSignal.timeout(NEEDS_TIMEOUT_MS));
+    const lookAs = (prefix: readonly string[]) =>
+      missingHere({ service: this.#service, site, setup: setup.as(prefix) }, needs);
+    const lacks = await lookAs(needsRoot ? [] : as(site.account));
+    if (needsRoot || lacks.length === 0) return lacks;
+    // The user's other groups may help, such as Debian's ssl-cert. Their look-up costs a program, so it comes last.
+    return await lookAs(await asServiceUser(site.account));
   }
 
   /** As `judgeStandby`, from a recent look. A node that cannot tell counts as having all. */

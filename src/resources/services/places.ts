@@ -9,6 +9,8 @@ import { isWithin, type Mount, mounts, visibleMount } from '../../linux/mounts.t
 import type { Place } from './port.ts';
 import { isAboutMissingFile, type Setup, setupFailure } from './setup.ts';
 
+export const holdsData = ({ use }: Place) => use === 'essential' || use === 'written';
+
 /** Keeps a command line far below the kernel's limit. */
 const PATHS_PER_COMMAND = 200;
 
@@ -71,7 +73,7 @@ export async function checkPlaces(
     for (const [index, { path, origin = path, use }] of batch.entries()) {
       const target = targets[index] ?? path;
       // The packages put the same files there on every node.
-      if (use === 'read' && isWithin(target, '/usr')) continue;
+      if (use === 'of-node' || (use === 'read' && isWithin(target, '/usr'))) continue;
       found.add(requireShared(storage, target, origin));
       for (const { directory } of storage.table) {
         if (isWithin(directory, target))
@@ -99,6 +101,15 @@ async function requirePresent(places: readonly Place[], setup: Setup): Promise<v
 /** The parts of `directory` without which the data are incomplete. */
 export function essentials(directory: string, ...names: readonly string[]): readonly Place[] {
   return names.map((name) => ({ path: `${directory}/${name}`, use: 'essential' }));
+}
+
+/** Wherever a link in the service's directory leads, a standby needs its target. */
+export function linksOfNode(directory: string, links: readonly string[]): readonly Place[] {
+  return links.map((name) => ({
+    path: `${directory}/${name}`,
+    origin: `the link ${name}`,
+    use: 'of-node',
+  }));
 }
 
 /** The beginning of a command that finds the entries of a directory. */

@@ -18,6 +18,7 @@ import type { StoppingServer } from '../programs/outside-waits.ts';
 import type { ProbeOptions } from '../programs/readiness.ts';
 import type { Leg, LegTools } from './legs.ts';
 import type { RestartVerdict } from './restart-finding.ts';
+import type { NamedPath } from './setting-paths.ts';
 import type { Setup } from './setup.ts';
 import type { Stream } from './stream-watch.ts';
 import type { WarmCacheOptions, Warming } from './warm-cache.ts';
@@ -66,8 +67,10 @@ export type Place = {
    * - `essential`: a start is refused if it is missing, or if it would not move with the group.
    * - `written`: a start is refused if it would not move with the group.
    * - `read`: no write can get lost there, so the monitor only warns if it would not move.
+   * - `keys`: the same, but also below /usr, because the server adds keys there.
+   * - `of-node`: each node has its own, so a standby only needs one too.
    */
-  readonly use: 'essential' | 'written' | 'read';
+  readonly use: 'essential' | 'written' | 'read' | 'keys' | 'of-node';
 };
 
 /** Users and groups, each by its name or its number. */
@@ -75,7 +78,9 @@ export type FileOwners = { readonly users: readonly string[]; readonly groups: r
 
 /** What a running server uses on its node. `unread` lists each `Need.of` that could not be asked this time. */
 export type Usage = {
-  readonly needs: readonly Need[];
+  readonly needs?: readonly Need[];
+  /** From all settings that have an effect, and from links (`setting-paths.ts`). */
+  readonly paths?: readonly NamedPath[];
   readonly collations?: readonly CollationInUse[];
   readonly unread?: readonly string[];
 };
@@ -183,7 +188,7 @@ export type Inspection = {
   readonly places: readonly Place[];
   /** Names a setting with which the server acknowledges writes that it has not synced (`sync-mount.ts`). */
   readonly unsyncedSetting?: string | null;
-  /** More places with the use `read`, if finding them would delay a start. Only the monitor asks. */
+  /** More places that hold no data, if finding them would delay a start. Only the monitor asks. */
   readPlaces?(): Promise<readonly Place[]>;
   /** More files or directories whose change needs an audit at once (`audit-pace.ts`). */
   watched?(): Promise<readonly string[]>;

@@ -11,6 +11,7 @@ import { reused } from '../parameters.ts';
 import type { OwnLogic } from '../programs/application/agent.ts';
 import { pidIn } from '../programs/application/pid-file.ts';
 import {
+  followsPrograms,
   homesOf,
   placeOf,
   type Resource,
@@ -130,6 +131,7 @@ export class Sites {
       ...this.stampOptions(action, setup),
       node: action.node,
       mountPoints: homesOf(action),
+      followsPrograms: followsPrograms(action),
       needsSyncMount: MANIFESTS.get(action.type)?.service?.needsSyncMount ?? false,
       names: { service: action.name, storage: storageOf(action) },
       record: () => recordOf(action),

@@ -103,17 +103,22 @@ it('an archive that fails makes the database degraded', LIMIT, async () => {
   expect((await service.complaint()).detail).toMatch(/^archive_command fails for 0000/);
 });
 
-it('a file behind a link to the shared disk, or from there, is no need', LIMIT, async () => {
-  const service = await serving('nginx');
-  await restartAfter(
-    service,
-    `mkdir $disk/tls; ln -s $disk/tls $home/tls; file=$home/tls/key.pem; ${NEW_CERTIFICATE}
+it(
+  'a standby needs a link to the shared disk, and the target of a link from there',
+  LIMIT,
+  async () => {
+    const service = await serving('nginx');
+    await restartAfter(
+      service,
+      `mkdir $disk/tls; ln -s $disk/tls $home/tls; file=$home/tls/key.pem; ${NEW_CERTIFICATE}
     cp $file $home/local.pem; ln -s $home/local.pem $data/link.pem
     echo "ssl_certificate $file; ssl_certificate_key $data/link.pem;" >> $data/server.conf`,
-  );
-  expect(await service.act('monitor')).toMatchObject({ status: 0 });
-  expect(needsOf(service)).toEqual(['/etc/nginx/mime.types']);
-});
+    );
+    expect(await service.act('monitor')).toMatchObject({ status: 0 });
+    const { home } = service;
+    expect(needsOf(service)).toEqual([`${home}/tls`, '/etc/nginx/mime.types', `${home}/local.pem`]);
+  },
+);
 
 it('a need ends with its file while the server turns the monitor away', LIMIT, async () => {
   const service = await serving('postgresql');

@@ -8,7 +8,7 @@ import { namesOf } from '../../../cluster/dependencies.ts';
 import { COLLATION_LEVEL, CONTAINER_LEVEL } from '../../../cluster/level.ts';
 import { programsOnData } from '../../../cluster/new-programs.ts';
 import { groupOf } from '../../../cluster/queries.ts';
-import type { DataRecord } from '../../../cluster/service-data.ts';
+import { type DataRecord, withoutRights } from '../../../cluster/service-data.ts';
 import type { ClusterState } from '../../../cluster/state.ts';
 import { isContainer, strandedDataOf } from '../../../cluster/stranded-data.ts';
 import { volumeDirectoriesOf } from '../../../cluster/volume-queries.ts';
@@ -33,7 +33,7 @@ const PROPOSAL_TIMEOUT_MS: Millis = 5_000;
 function atLevel(level: number, record: DataRecord): DataRecord {
   if (level >= COLLATION_LEVEL) return record;
   const { sorting: _sorting, ips: _ips, ...unsorted } = record;
-  return unsorted;
+  return { ...unsorted, ...(record.needs && { needs: withoutRights(record.needs) }) };
 }
 
 export function dataRecordsOf(

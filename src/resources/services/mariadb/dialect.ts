@@ -6,17 +6,27 @@ import { accountsWithoutPassword } from './accounts.ts';
 export const MARIADB: Dialect = {
   clientName: 'mariadb',
   clientWithoutTls: ['--skip-ssl'],
-  pathOptions: [
+  dataOptions: [
     'innodb-data-home-dir',
     'innodb-log-group-home-dir',
     'innodb-undo-directory',
     'aria-log-dir-path',
+    'binlog-directory',
     'log-tc',
     'log-ddl-recovery',
     'master-info-file',
     'relay-log-info-file',
     'rocksdb-datadir',
     'rocksdb-wal-dir',
+  ],
+  replacedOptions: [
+    'log-bin',
+    'log-bin-index',
+    'relay-log',
+    'relay-log-index',
+    'general-log-file',
+    'slow-query-log-file',
+    'log-slow-query-file',
   ],
   essentials: ['mysql'],
   pluginsQuery: 'select dl from mysql.plugin union select dl from mysql.func',

@@ -6,8 +6,13 @@ export type Dialect = {
   readonly clientName: string;
   /** The options with which that client uses no TLS on a Unix socket, where a handshake only costs time. */
   readonly clientWithoutTls: readonly string[];
-  /** The options that name a file or directory with data, unless the command line overrides them. */
-  readonly pathOptions: readonly string[];
+  /**
+   * The options with which a start is refused if they name a local path, because the server would create an empty log
+   * or tablespace there. `kept-files.ts` finds any other such option, but only once the server has opened its files.
+   */
+  readonly dataOptions: readonly string[];
+  /** The options whose paths have no effect, because one of `enforced` replaces them. */
+  readonly replacedOptions: readonly string[];
   /** The files and directories of the system's own tables, apart from InnoDB's first data file. */
   readonly essentials: readonly string[];
   /** A query for the file name of each plugin that SQL has installed. */

@@ -1,5 +1,5 @@
 /** What the types `mariadb` and `mysql` share. Neither server reads /etc, which could differ between the nodes. */
-import { filesNeeded, library, neededBySetting } from '../needs.ts';
+import { library, neededBySetting } from '../needs.ts';
 import type { Inspection, Service, Site, Usage } from '../port.ts';
 import { type Setup, unsuitable } from '../setup.ts';
 import { hasClosedPort } from '../shutdown.ts';
@@ -7,10 +7,17 @@ import { client } from './client.ts';
 import type { Dialect } from './dialect.ts';
 import { openings } from './opening.ts';
 import { commandOf, localAccessOf, type Option, optionsOf, overrides } from './options.ts';
-import { places } from './places.ts';
+import { pathsOfOptions, places } from './places.ts';
 import { probeFor } from './probe.ts';
 import { replacing } from './replacing.ts';
 import { keyChecks } from './tls.ts';
+
+export const PLUGIN_PLACES = [
+  '../lib/mysql/plugin',
+  '../lib64/mysql/plugin',
+  '../lib64/mariadb/plugin',
+  '../lib/plugin',
+];
 
 /** The part of a `Service` that is the same for both servers. */
 export function familyService(dialect: Dialect, progress: 'mariadb' | 'output') {
@@ -19,12 +26,7 @@ export function familyService(dialect: Dialect, progress: 'mariadb' | 'output') 
     accounts: ['mysql'],
     anchor: 'mysql',
     tools: () => [dialect.clientName],
-    libraryPlaces: [
-      '../lib/mysql/plugin',
-      '../lib64/mysql/plugin',
-      '../lib64/mariadb/plugin',
-      '../lib/plugin',
-    ],
+    libraryPlaces: PLUGIN_PLACES,
     application: (site) => ({
       command: commandOf(site, dialect),
       // A server that starts deletes all temporary tables in its `tmpdir`, so no two servers may share /tmp.
@@ -73,13 +75,12 @@ async function usage(
     .flatMap(({ name, value }) =>
       (value.match(/[^;=]+(?=;|$)/g) ?? []).map((file) => neededBySetting(name, library(file))),
     );
-  const tls = options.filter(({ name }) => /^ssl-(ca|cert|key)$/.test(name));
   return {
     needs: [
       ...(stdout.match(/.+/g) ?? []).toSorted().map((file) => ({ ...library(file), of })),
       ...loaded,
-      ...filesNeeded(tls.map(({ name, value }) => [name, value])),
     ],
+    paths: pathsOfOptions(dialect, site, options),
     unread: status === 0 ? [] : [of],
   };
 }

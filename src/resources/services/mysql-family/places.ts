@@ -1,8 +1,9 @@
 /** Where MariaDB or MySQL keeps its data: in the places of its options, behind links, and in remote tablespaces. */
 import { isAbsolute } from 'node:path';
 import { includedFrom } from '../includes.ts';
-import { essentials, filesIn } from '../places.ts';
+import { essentials, filesIn, linksOfNode } from '../places.ts';
 import type { Place, Site } from '../port.ts';
+import { type NamedPath, pathsOfSettings } from '../setting-paths.ts';
 import type { Setup } from '../setup.ts';
 import type { Dialect } from './dialect.ts';
 import { type Option, optionValue } from './options.ts';
@@ -10,6 +11,8 @@ import { type Option, optionValue } from './options.ts';
 /** Links to settings, certificates and logs do not prevent a start, wherever they lead. */
 const NO_DATA = /\.(cnf|d|pem|crt|key|sock|pid|log|err)$/;
 const SETTINGS = /\.(cnf|d)$/;
+/** Holdfast's command line overrides these options, and a server starts without the socket of the X Protocol. */
+const HARMLESS = ['datadir', 'pid-file', 'socket', 'log-error', 'mysqlx-socket'];
 /** Prints each include in these files or directories. */
 const FIND_INCLUDES = 'for path; do grep -sh "^\\s*!include" "$path" "$path"/*.cnf; done';
 /** The server's own limit. */
@@ -38,7 +41,7 @@ export async function places(
     includedFrom(`${directory}/my.cnf`, (paths) => includesIn(paths, setup), DEEPEST_INCLUDE),
   ]);
   const valueFor = (option: string) => optionValue(options, option);
-  const configured = dialect.pathOptions.flatMap((option) =>
+  const configured = dialect.dataOptions.flatMap((option) =>
     (valueFor(option)?.match(/[^;]+/g) ?? []).map(
       (path): Place => ({
         path: within(directory, path),
@@ -62,9 +65,20 @@ export async function places(
   // Without these keys, encrypted tables are unreadable. It is normal that each node has its own TLS files.
   const keys = [
     valueFor('file-key-management-filename'),
-    valueFor('keyring-file-data'),
     /^FILE:(.+)/.exec(valueFor('file-key-management-filekey') ?? '')?.[1],
   ].flatMap((key) => (key ? read(within(directory, key), 'a key of the encryption') : []));
+  const keyrings = options
+    .filter(
+      ({ name, value }) =>
+        /^keyring-.*(data|file)$/.test(name) && !/conf/.test(name) && value !== '',
+    )
+    .map(
+      ({ name, value }): Place => ({
+        path: within(directory, value),
+        origin: `the option ${name}`,
+        use: 'keys',
+      }),
+    );
   const linkedSettings = pointers
     .filter((name) => SETTINGS.test(name))
     .map((name) => read(`${directory}/${name}`));
@@ -74,9 +88,25 @@ export async function places(
     ...system,
     ...remote,
     ...keys,
+    ...keyrings,
     ...included,
     ...linkedSettings,
+    ...linksOfNode(
+      directory,
+      pointers.filter((name) => NO_DATA.test(name)),
+    ),
   ];
+}
+
+/** The paths in all options that have an effect. */
+export function pathsOfOptions(
+  dialect: Dialect,
+  { directory }: Site,
+  options: readonly Option[],
+): readonly NamedPath[] {
+  const last = new Map(options.map(({ name, value }) => [name, value]));
+  for (const name of [...HARMLESS, ...dialect.replacedOptions]) last.delete(name);
+  return pathsOfSettings(last, directory);
 }
 
 const read = (path: string, origin = path): Place => ({ path, origin, use: 'read' });

@@ -10,15 +10,16 @@ import {
 } from '../mysql-family/family.ts';
 import { lastValue, type Option, optionsOf } from '../mysql-family/options.ts';
 import { offerTls } from '../mysql-family/tls.ts';
-import type { Service, Site } from '../port.ts';
+import type { Place, Service, Site } from '../port.ts';
 import { unsuitable } from '../setup.ts';
 import { accountsWithoutPassword } from './accounts.ts';
+import { placesBesideOptions } from './other-settings.ts';
 import { canRead, identify } from './versions.ts';
 
 const MYSQL: Dialect = {
   clientName: 'mysql',
   clientWithoutTls: [],
-  pathOptions: [
+  dataOptions: [
     'innodb-data-home-dir',
     'innodb-log-group-home-dir',
     'innodb-undo-directory',
@@ -29,6 +30,7 @@ const MYSQL: Dialect = {
     'relay-log',
     'relay-log-index',
   ],
+  replacedOptions: [],
   essentials: ['mysql', 'mysql.ibd'],
   pluginsQuery: `select dl from mysql.plugin union select dl from mysql.func
     union select substring(component_urn, 8) from mysql.component where component_urn like 'file://%'`,
@@ -94,7 +96,12 @@ export const service: Service = {
   async inspect(site, setup) {
     const options = await optionsOf(site, setup);
     refuseLogOfHost(options);
-    return await inspectionOf(MYSQL, site, setup, options);
+    let reading: Promise<readonly Place[]> | undefined;
+    const readPlaces = () => {
+      reading ??= placesBesideOptions(site, setup, options);
+      return reading;
+    };
+    return { ...(await inspectionOf(MYSQL, site, setup, options)), readPlaces };
   },
 
   pendingLogQuery: (site) => client(MYSQL, site, PENDING_LOG),

@@ -2,6 +2,7 @@
 import { dirname, isAbsolute, matchesGlob, resolve } from 'node:path';
 import type { CreatedPath } from '../created-paths.ts';
 import type { Place } from '../port.ts';
+import { type NamedPath, pathsOfSettings, pathsToCreate, type Setting } from '../setting-paths.ts';
 
 /** What a block sets, or inherits from the block around it. */
 type Settings = { root?: string; takesUploads?: boolean; temporary?: string };
@@ -12,7 +13,9 @@ const TOKEN = /#.*|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[{};]|(?:\$\{|\\.|[^\s{;]
 /** A relative path begins here in the packages of Debian and Red Hat. */
 const PREFIX = '/usr/share/nginx';
 
-const FILE_DIRECTIVE = /^ssl_(\w*certificate(_key)?|dhparam|crl)$|^auth_basic_user_file$/;
+/** The harmless exceptions: the arguments of these directives are parts of a request, and no files. */
+const URI_DIRECTIVE =
+  /^(rewrite|return|try_files|error_page|index|set|auth_request|sub_filter)$|_(header|redirect|cookie_path|param)$|^\W/;
 
 /** A directory that takes uploads, and the directory in which nginx receives them. */
 export type Uploads = { readonly root: string; readonly temporary: string };
@@ -102,16 +105,19 @@ export function includedFiles(dump: string): readonly string[] {
   return [...dump.matchAll(/^# configuration file (.+):$/gm)].slice(1).map(([, path = '']) => path);
 }
 
-/** The files that a start reads, each with the directive that names it. @param dump what `nginx -T` prints */
-export function filesIn(dump: string): readonly (readonly [string, string])[] {
-  const named = [...directivesIn(dump)].filter(({ words: [name = ''] }) =>
-    FILE_DIRECTIVE.test(name),
+/** The paths in all directives, and the included files. @param dump what `nginx -T` prints */
+export function pathsIn(dump: string): readonly NamedPath[] {
+  const created = createdIn(dump, PREFIX);
+  const settings = [...directivesIn(dump)].flatMap(({ words: [name = '', ...values], end }) =>
+    end === ';' && !URI_DIRECTIVE.test(name) && !namesCreatedPath(name, values[0] ?? '')
+      ? values.map((value): Setting => [name, value])
+      : [],
   );
-  return [
-    ...includedFiles(dump).map((path) => ['include', path] as const),
-    ...named.map(({ words: [name = '', path = ''] }) => [name, path] as const),
-    ...modulesIn(dump, PREFIX).map((path) => ['load_module', path] as const),
+  const files = [
+    ...includedFiles(dump).map((path): Setting => ['include', path]),
+    ...modulesIn(dump, PREFIX).map((path): Setting => ['load_module', path]),
   ];
+  return [...pathsOfSettings([...files, ...settings], PREFIX), ...pathsToCreate(created)];
 }
 
 /** The paths that nginx creates as root because of this file. A relative one begins in `prefix`. */

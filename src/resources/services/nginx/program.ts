@@ -6,13 +6,12 @@
 import { dirname } from 'node:path';
 import { requireSafeToCreate } from '../created-paths.ts';
 import { firstInstalled } from '../installation.ts';
-import { filesNeeded } from '../needs.ts';
 import { essentials, requireSettings } from '../places.ts';
 import type { Service, Site } from '../port.ts';
 import { unsuitable } from '../setup.ts';
 import { hasClosedPort } from '../shutdown.ts';
 import { configurationOptions, generatedFileOf, hasOwnConfiguration } from './own-configuration.ts';
-import { directoriesIn, filesIn, includedFiles } from './places.ts';
+import { directoriesIn, includedFiles, pathsIn } from './places.ts';
 import { probe } from './probe.ts';
 import { buildOf, protectRootPaths } from './root-paths.ts';
 import { storingSetting } from './storing.ts';
@@ -98,7 +97,7 @@ export const service: Service = {
         await reportUnprotected(uploads, setup);
         await requireSafeToCreate(errorLogs, setup);
       },
-      usage: async () => ({ needs: filesNeeded(filesIn(dump)) }),
+      usage: async () => ({ paths: pathsIn(dump) }),
       overrides: async () =>
         (await isUnused()) ? ['it ignores nginx.conf while server.conf exists'] : [],
     };

@@ -1,5 +1,6 @@
 /** Where OpenSMTPD delivers mail, and which files it includes. Pure. Reference: smtpd.conf(5), "action". */
 import type { Place } from '../port.ts';
+import { type NamedPath, pathsOfSettings } from '../setting-paths.ts';
 
 const MACRO = /^[ \t]*(\w+)[ \t]*=[ \t]*(["']?)(.*?)\2[ \t]*$/gm;
 const ACTION = /^[ \t]*action\s+("[^"]*"|\S+)\s+(mbox|maildir)\b[ \t]*(?:["'](.*?)["']|(\/\S*))?/gm;
@@ -19,6 +20,19 @@ export function placesIn(rules: string): readonly Place[] {
     const path = template.startsWith('/') ? template.replace(/[^/]*%.*/, '') : '/home';
     return { path, origin: `the action ${name}`, use: 'written' };
   });
+}
+
+/** The paths in all rules. A rule is named after its first word. */
+export function pathsIn(rules: string): readonly NamedPath[] {
+  const text = expandMacros(rules, rules).replace(MACRO, '');
+  const lines = text.matchAll(/^[ \t]*([\w-]+)((?:"[^"\n]*"|[^#\n])*)/gm);
+  return pathsOfSettings(
+    // The quotes may hold a whole command.
+    lines.flatMap(([, name = '', rest = '']) =>
+      rest.split('"').map((value) => [name, value] as const),
+    ),
+    '/',
+  );
 }
 
 export function expandMacros(text: string, definitions: string): string {

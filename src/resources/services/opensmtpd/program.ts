@@ -2,13 +2,12 @@
 
 import { idsIn, isRegularId } from '../file-owners.ts';
 import { expandIncludes } from '../includes.ts';
-import { filesNeeded } from '../needs.ts';
 import { essentials, requireSettings } from '../places.ts';
 import type { FileOwners, Place, Service, Site } from '../port.ts';
 import type { RestartVerdict } from '../restart-finding.ts';
 import { type Setup, setupFailure, unsuitable } from '../setup.ts';
 import { opening } from './opening.ts';
-import { includesIn, placesIn } from './places.ts';
+import { includesIn, pathsIn, placesIn } from './places.ts';
 import { probe } from './probe.ts';
 import { prepareSpool, SPOOL } from './spool.ts';
 
@@ -55,19 +54,13 @@ export const service: Service = {
       openBySettings: async () => opening(rules),
       prepareLaunch: () => prepareSpool(site.account, setup),
       checkRestart: () => checkSyntax(site, setup),
-      usage: async () => ({ needs: filesNeeded(tlsFilesIn(rules)) }),
+      usage: async () => ({ paths: pathsIn(rules) }),
       fileOwners: (written) => recipients(written, setup),
     };
   },
 
   probe,
 };
-
-/** As in `pki NAME cert "PATH"`. */
-function tlsFilesIn(rules: string) {
-  const lines = rules.matchAll(/^\s*(pki|ca)\s+\S+\s+(?:cert|key)\s+"([^"]+)"/gm);
-  return [...lines].map(([, setting = '', path = '']) => [setting, path] as const);
-}
 
 /** A mailbox belongs to its recipient. A stranger can send mail to any system account, so those do not count. */
 async function recipients(places: readonly Place[], setup: Setup): Promise<FileOwners> {

@@ -1,6 +1,6 @@
 /** Where PostgreSQL keeps its data. Reference: its manual, "File Locations" and "Database File Layout". */
 import { HoldfastError } from '../../../lib/error.ts';
-import { essentials, filesIn } from '../places.ts';
+import { essentials, filesIn, linksOfNode } from '../places.ts';
 import type { Place, Site } from '../port.ts';
 import type { Setup } from '../setup.ts';
 import { settingOf, settingsFilesOf } from './settings.ts';
@@ -36,6 +36,7 @@ export async function places(site: Site, setup: Setup): Promise<readonly Place[]
     ...essentials(directory, 'base', 'global/pg_control'),
     ...included,
     ...links.filter((name) => name.endsWith('.conf')).map((name) => read(`${directory}/${name}`)),
+    ...linksOfNode(directory, links),
   ];
 }
 

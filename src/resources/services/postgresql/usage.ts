@@ -4,14 +4,18 @@
  * Reference: the PostgreSQL manual, "System Catalogs" and "System Views".
  */
 import type { Need } from '../../../cluster/service-data.ts';
-import { filesNeeded, library, neededBySetting } from '../needs.ts';
+import { library, neededBySetting } from '../needs.ts';
 import type { Site, Usage } from '../port.ts';
 import { overridden } from '../remarks.ts';
+import { pathsOfSettings } from '../setting-paths.ts';
 import type { Setup } from '../setup.ts';
 import { collationOf, defaultCollations, OTHER_COLLATIONS } from './collations.ts';
 import { itemsOf, OWN_DATABASE, psql, type Row, rowsIn, selectJson } from './psql.ts';
 import { remarkOn, risksOf } from './replication/remarks.ts';
 import { ONLY_IN_RECOVERY } from './replication/standby-options.ts';
+
+const isOn = (name: string) =>
+  `exists (select from files where name = '${name}' and setting ~* '^(on|t|y|1|a)')`;
 
 /** The values that the next start would get. */
 export const NEXT_SETTINGS = `select name, coalesce(
@@ -22,16 +26,27 @@ export const NEXT_SETTINGS = `select name, coalesce(
     or name in ('shared_preload_libraries', 'session_preload_libraries', 'archive_library')`;
 /** For a query that has `NEXT_SETTINGS` as `next`. */
 export const NEXT_USES_TLS = `exists (select from next where name = 'ssl' and setting ~* '^(on|t|y|1)')`;
+/** The harmless exceptions, each with the condition under which the server does not use its setting. */
+const UNUSED = `name in ('data_directory', 'external_pid_file', 'promote_trigger_file')
+  or name ~ '^ssl_' and not ${NEXT_USES_TLS}
+  or name ~ '^log_(directory|filename)$' and not ${isOn('logging_collector')}
+  or name = 'archive_command' and not ${isOn('archive_mode')}
+  or name ~ '^(primary_conninfo|(restore|archive_cleanup|recovery_end)_command)$' and not pg_is_in_recovery()
+  or name in (select name from pg_settings where source = 'command line')`;
+/** Also has the settings of extensions that are not loaded yet. */
+const OF_FILES = `select distinct on (1) lower(name) as name, setting from pg_file_settings
+  where name is not null and setting is not null order by 1, seqno desc`;
 /** A login would wait for a transaction that renames or drops its database, whatever the timeouts are. */
 const LOCKED = `select objid from pg_locks where classid = 'pg_database'::regclass and mode = 'AccessExclusiveLock'`;
 /** Each row is a kind, a name, and the setting or database that uses it. */
-const OF_SERVER = `with next as (${NEXT_SETTINGS})
+const OF_SERVER = `with next as (${NEXT_SETTINGS}), files as (${OF_FILES})
   select case when oid in (${LOCKED}) then 'locked' else 'database' end, datname::text, ''
     from pg_database where datallowconn
   union select 'locale', unnest(array[datcollate::text, datctype::text]), 'the database ' || datname from pg_database
   union select 'library', plugin::text, 'the slot ' || slot_name from pg_replication_slots where plugin is not null
   union select 'setting', setting, name from next
-    where name !~ '^ssl' or ${NEXT_USES_TLS}`;
+    where name !~ '^ssl'
+  union select 'value', setting, name from files where (setting ~ '/' or name ~ 'command$') and not (${UNUSED})`;
 /** initdb makes a collation for each locale of its machine, so only those count that something depends on. */
 const OF_DATABASE = `select 'library', probin, '' from pg_proc where probin is not null and oid >= 16384
   union select 'locale', unnest(array[collcollate::text, collctype::text]), '' from pg_collation
@@ -89,7 +104,11 @@ export async function usage(site: Site, setup: Setup): Promise<Usage | null> {
   const collations = all.flatMap(([kind, json, of]) =>
     kind === 'collation' ? collationOf(json, of) : [],
   );
-  return { needs: all.flatMap(needsIn), collations, unread };
+  const settings = ofServer.flatMap(([kind, value, name]) =>
+    kind === 'value' ? [[name, value] as const] : [],
+  );
+  const paths = pathsOfSettings(settings, site.directory);
+  return { needs: all.flatMap(needsIn), paths, collations, unread };
 }
 
 const libraryOf = (file: string) => library(file.replace(/^\$libdir\//, ''));
@@ -100,7 +119,6 @@ function needsIn([kind, name, of]: Row): readonly Need[] {
   if (kind === 'locale') return localeOf(name).map((need) => ({ ...need, of }));
   if (kind === 'library') return [{ ...libraryOf(name), of }];
   if (kind !== 'setting') return [];
-  if (of.startsWith('ssl')) return filesNeeded([[of, name]]);
   const needs = of.startsWith('lc_') ? localeOf(name) : itemsOf(name).map(libraryOf);
   return needs.map((need) => neededBySetting(of, need));
 }

@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { type Entry, expandIncludes } from '../includes.ts';
 import type { Place, Site } from '../port.ts';
+import type { Setting } from '../setting-paths.ts';
 import type { Setup } from '../setup.ts';
 
 /** The names are relative to the service's directory. */
@@ -23,8 +24,6 @@ export type RedisFiles = {
   /** The patterns of all `include` lines. */
   readonly includes: readonly string[];
 };
-
-type Setting = readonly [name: string, value: string];
 
 const SETTING = /^[ \t]*["']?([\w-]+)["']?[ \t]+(["']?)(.*?)\2[ \t]*$/gm;
 /** Prints the files that match the pattern $1, which may be relative to the directory $0. */

@@ -6,7 +6,7 @@
 import { basename, dirname, resolve } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
 import { compareVersions } from '../installation.ts';
-import { essentials, filesIn } from '../places.ts';
+import { essentials, filesIn, linksOfNode } from '../places.ts';
 import type { Place, Service, Site } from '../port.ts';
 import { randomPassword, type Setup } from '../setup.ts';
 import { copyAclFile, prepareAclFile } from './acl-file.ts';
@@ -95,7 +95,7 @@ export const service: Service = {
       watched: async () => files.includes.map((path) => dirname(resolve(site.directory, path))),
       replacing: async () => replacing(files),
       openBySettings: () => opening(site, files, setup),
-      usage: async () => usage(files),
+      usage: async () => usage(site, files),
       overrides: async () => overrides(site, files),
       async prepareLaunch(launch) {
         await refuseNewerLog(site, files, setup);
@@ -164,6 +164,7 @@ async function placesOf(site: Site, files: RedisFiles, setup: Setup): Promise<re
     ...essentials(directory, 'redis.conf', log, ...linkedParts),
     ...(isRunning ? [current] : []),
     ...settingsPlaces(site, files),
+    ...linksOfNode(directory, links),
   ];
 }
 

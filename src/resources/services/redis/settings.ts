@@ -1,8 +1,8 @@
 /** What Holdfast enforces in Redis, and what the user's settings ask of the node. */
 import { isAbsolute } from 'node:path';
-import { filesNeeded } from '../needs.ts';
 import type { LocalAccess, Site, Usage } from '../port.ts';
 import { overridden } from '../remarks.ts';
+import { pathsOfSettings } from '../setting-paths.ts';
 import { boundHosts, filesOf, type RedisFiles, tlsOnlyPort } from './files.ts';
 
 export const ENFORCED: Readonly<Record<string, string>> = {
@@ -18,7 +18,8 @@ export const ENFORCED: Readonly<Record<string, string>> = {
   logfile: '',
 };
 
-const FILE_SETTING = /^(loadmodule|tls-.*-file)$/;
+/** The harmless exceptions: Holdfast's command line overrides these paths. */
+const OVERRIDDEN = ['dir', 'pidfile', 'unixsocket', ...Object.keys(ENFORCED)];
 
 export function overrides(site: Site, files: RedisFiles): readonly string[] {
   const port = tlsOnlyPort(site, files) === null && { port: `${site.port}` };
@@ -30,12 +31,12 @@ export function overrides(site: Site, files: RedisFiles): readonly string[] {
   return overridden({ ...ENFORCED, ...port, ...own }, (name) => files.settings.get(name));
 }
 
-export function usage({ lines }: RedisFiles): Usage {
-  const files = lines.filter(([name]) => FILE_SETTING.test(name));
-  // A module's path may be followed by its arguments.
-  return {
-    needs: filesNeeded(files.map(([name, value]) => [name, value.replace(/\.so\s.*/, '.so')])),
-  };
+export function usage({ directory }: Site, { lines, settings }: RedisFiles): Usage {
+  const inEffect = lines.filter(
+    ([name, value]) =>
+      !OVERRIDDEN.includes(name) && (name === 'loadmodule' || settings.get(name) === value),
+  );
+  return { paths: pathsOfSettings(inEffect, directory) };
 }
 
 export const localAccess: LocalAccess = {

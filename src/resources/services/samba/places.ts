@@ -1,6 +1,7 @@
 /** Where Samba keeps its shares and accounts, according to the configuration that `testparm -s` prints. Pure. */
 import type { CreatedPath } from '../created-paths.ts';
 import type { Place } from '../port.ts';
+import { type NamedPath, pathsOfSettings } from '../setting-paths.ts';
 
 const OWN_DIRECTORY = /^((lock|state|cache|pid) directory|(private|ncalrpc) dir)$/;
 const OWN_FILE = /^(log file|passdb backend|smb passwd file)$/;
@@ -34,6 +35,16 @@ export function createdIn(dump: string): readonly CreatedPath[] {
     if (OWN_DIRECTORY.test(origin)) return { origin, path: `${path}/*` };
     return OWN_FILE.test(origin) ? { origin, path } : [];
   });
+}
+
+/** The paths in all sections. */
+export function pathsIn(dump: string): readonly NamedPath[] {
+  const sections = dump.split(/^\[/m).slice(1).map(sectionOf);
+  const inUse = sections.filter(({ settings }) => settings.get('available') !== 'No');
+  const settings = inUse.flatMap((section) => [...section.settings]);
+  // Samba creates its own directories, and skips an include that is missing.
+  const others = settings.filter(([name]) => !OWN_DIRECTORY.test(name) && name !== 'include');
+  return pathsOfSettings(others, '/');
 }
 
 const pathIn = (value: string) => /^(?:tdbsam:|smbpasswd:)?(\/.*)/.exec(value)?.[1];

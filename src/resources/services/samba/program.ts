@@ -9,7 +9,7 @@ import { essentials, requireSettings } from '../places.ts';
 import type { FileOwners, Place, Service, Site } from '../port.ts';
 import { overridden } from '../remarks.ts';
 import { randomPassword, type Setup, unsuitable } from '../setup.ts';
-import { createdIn, includesIn, placesIn } from './places.ts';
+import { createdIn, includesIn, pathsIn, placesIn } from './places.ts';
 import { probe } from './probe.ts';
 
 const FOREGROUND = ['--foreground', '--no-process-group', '--debug-stdout'];
@@ -77,6 +77,7 @@ export const service: Service = {
         await setup.run('rm', '-rf', `${run}/lock`, `${run}/cache`, `${run}/smbd.pid`);
         await admitMonitor(site, setup);
       },
+      usage: async () => ({ paths: pathsIn(settings) }),
       fileOwners: (written) => fileOwners(site, setup, { settings, written }),
       overrides: async () => overridden(DURABLE, (name) => globalValue(texts.join('\n'), name)),
     };
