@@ -75,8 +75,9 @@ export const SERVERS = {
     lasts: true,
   },
   SERVICE_NEED_MISSING: {
-    cause: "this node lacks a locale, a library, a file or a directory that the service uses",
-    remedy: 'install or create it on this node as on the owner; until then, only a failover brings the group here',
+    cause: 'this node lacks a locale, a library, a file or a directory that the service uses',
+    remedy:
+      'install or create it on this node as on the owner; until then, only a failover brings the group here',
   },
   SERVICE_NEED_MISSING_TOO: {
     cause:
