@@ -55,7 +55,8 @@ function holds({ target, type }: LocalPath, file: string): boolean {
 function leftBehind({ of }: LocalPath, file: string): Outcome {
   return failed(
     'SERVICE_DATA_LOCAL',
-    `because of ${of}, the server writes ${file} on this node alone, and a recovery on another node might need that file`,
+    `because of ${of}, the server writes ${file} on this node alone, ` +
+      'and a recovery on another node might need that file',
   );
 }
 

@@ -39,9 +39,10 @@ const LOOK = `while IFS= read -r path; do
   if [ -d "$path" ]; then type=directory; elif [ -f "$path" ]; then type=file
   elif [ -e "$path" ]; then type=special; else type=missing; fi
   rights=; [ ! -r "$path" ] || rights=r; [ ! -w "$path" ] || rights=\${rights}w
-  if [ -x "$path" ]; then
-    case $type in directory) rights=\${rights}x ;; file) case $(head -c2 "$path") in '#!' | ?E) rights=\${rights}x ;; esac ;; esac
-  fi
+  [ ! -x "$path" ] || case $type in
+    directory) rights=\${rights}x ;;
+    file) case $(head -c2 "$path") in '#!' | ?E) rights=\${rights}x ;; esac ;;
+  esac
   link= next= target=$path part=$path
   while [ -n "$part" ]; do [ ! -L "$part" ] || link=$part; part=\${part%/*}; done
   [ -z "$link" ] || { next=$(readlink "$link"); target=$(realpath -m "$path"); }

@@ -1,6 +1,7 @@
 /**
  * Tracks what the data of a service use on their node: locales, the libraries of extensions, and the local paths
- * of its settings (`local-paths.ts`). The owner asks its server and commits the list. Each standby compares that list with what it has.
+ * of its settings (`local-paths.ts`). The owner asks its server and commits the list.
+ * Each standby compares that list with what it has.
  *
  * A lack is only a warning, because the server may serve the rest without it, and the list may be out of date. Such a
  * node gets the group in a failover if no better one is left, but never in a planned move (`planner/placement.ts`).

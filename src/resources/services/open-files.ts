@@ -34,16 +34,21 @@ export async function openFilesAt(
   const isOfData = ['-lname', `${site.directory}/*`];
   const find = ['find', ...tables, '!', ...isOfData, ...isWritten, '-printf', '%p\\0%l\\0'];
   const { stdout } = await setup.ask(...find);
-  return [...stdout.matchAll(/([^\0]+)\0([^\0]+)\0/g)]
-    .map(([, link = '', path = '']) => ({ link, path }))
+  return [...stdout.matchAll(/\/proc\/([^\0]+)\0([^\0]+)\0/g)]
+    .map(([, descriptor = '', path = '']) => ({ descriptor, path }))
     .filter(({ path }) => prefixes.some((prefix) => path.startsWith(prefix)))
     .slice(0, MOST_FILES)
-    .map(({ link, path }) => ({ path, isAppendOnly: STANDARD_STREAM.test(link) || appends(link) }));
+    .map(({ descriptor, path }) => ({
+      path,
+      isAppendOnly: STANDARD_STREAM.test(descriptor) || appends(descriptor),
+    }));
 }
 
-/** A file that has been closed meanwhile counts as a log. */
-function appends(link: string): boolean {
-  const octal = /^flags:\s*(\d+)/m.exec(textOf(link.replace('/fd/', '/fdinfo/')))?.[1];
+/** @param descriptor as `PID/fd/NUMBER`; one that has been closed meanwhile counts as a log */
+function appends(descriptor: string): boolean {
+  const octal = /^flags:\s*(\d+)/m.exec(
+    textOf(`/proc/${descriptor.replace('/fd/', '/fdinfo/')}`),
+  )?.[1];
   if (octal === undefined) return true;
   const flags = Number.parseInt(octal, 8);
   return (flags & constants.O_APPEND) !== 0 && (flags & constants.O_RDWR) === 0;

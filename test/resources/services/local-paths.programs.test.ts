@@ -89,7 +89,8 @@ it('MariaDB needs the directory of a file that it writes, and one in /run', asyn
   onTestFinished(async () => void (await service.shell(`rm -rf ${inRun}`)));
   await service.shell(`install -d -o mysql $home/audit $home/unused ${inRun}
     printf '%s\\n' plugin-load-add=server_audit server_audit_logging=on server_audit_file_path=$home/audit/trail \\
-      slow_query_log=on slow_query_log_file=$home/unused/slow log_error=$home/unused/error tmpdir=${inRun} >> $data/my.cnf`);
+      slow_query_log=on slow_query_log_file=$home/unused/slow \\
+      log_error=$home/unused/error tmpdir=${inRun} >> $data/my.cnf`);
   await start(service);
   expect(await service.act('monitor')).toMatchObject(WELL);
   expect(await service.shell('ls $home/unused')).toBe('');

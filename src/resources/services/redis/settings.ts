@@ -18,8 +18,8 @@ export const ENFORCED: Readonly<Record<string, string>> = {
   logfile: '',
 };
 
-/** The harmless exceptions: Holdfast's command line overrides these paths. */
-const OVERRIDDEN = ['dir', 'pidfile', 'unixsocket', ...Object.keys(ENFORCED)];
+/** The harmless exceptions: Holdfast's command line overrides these paths, and `rename-command` names no program. */
+const HARMLESS = ['rename-command', 'dir', 'pidfile', 'unixsocket', ...Object.keys(ENFORCED)];
 
 export function overrides(site: Site, files: RedisFiles): readonly string[] {
   const port = tlsOnlyPort(site, files) === null && { port: `${site.port}` };
@@ -34,7 +34,7 @@ export function overrides(site: Site, files: RedisFiles): readonly string[] {
 export function usage({ directory }: Site, { lines, settings }: RedisFiles): Usage {
   const inEffect = lines.filter(
     ([name, value]) =>
-      !OVERRIDDEN.includes(name) && (name === 'loadmodule' || settings.get(name) === value),
+      !HARMLESS.includes(name) && (name === 'loadmodule' || settings.get(name) === value),
   );
   return { paths: pathsOfSettings(inEffect, directory) };
 }

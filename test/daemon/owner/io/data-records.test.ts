@@ -66,7 +66,10 @@ it.each([PROGRAM_LEVEL, COLLATION_LEVEL])(
       {
         ...record,
         program: 'Valkey',
-        needs: [],
+        needs: [
+          { kind: 'directory', name: '/logs', of: 'a setting', rights: 'rwx' },
+          { kind: 'link', name: '/tls', of: 'a setting' },
+        ],
         ips: ['10.0.0.9'],
         sorting: { libc: '', icu: '', orders: {}, uses: [] },
       },
