@@ -199,7 +199,7 @@ export class ApplicationRun {
   async command(argv: Command, timeoutMs: Millis, caller: Caller): Promise<string | null> {
     const { status, how } = await this.perform(argv, timeoutMs, caller);
     if (status === 0) return null;
-    return `${argv[0]} ${how}${await (caller.isOwnStep ? this.#quote() : this.lastOutput())}`;
+    return `${argv[0]} ${how}${await (caller.isOwnStep ? this.#quote(Infinity) : this.lastOutput())}`;
   }
 
   /** The end of what the newest program printed, without the values of its environment. */
@@ -229,8 +229,9 @@ export class ApplicationRun {
   }
 
   /** Empty if the newest program has printed nothing. */
-  async #quote(): Promise<string> {
-    return lastOutputText(lastMessage(await this.output(OUTPUT_BYTES)), this.surroundings.logPath);
+  async #quote(searchedLines?: number): Promise<string> {
+    const message = lastMessage(await this.output(OUTPUT_BYTES), searchedLines);
+    return lastOutputText(message, this.surroundings.logPath);
   }
 
   /** Runs a command and returns its status. Kills it at the deadline. */

@@ -39,7 +39,7 @@ const SEVERITIES = [
   /\bPANIC\b/,
   /\bFATAL\b|\[emerg\]/,
   /\bERROR\b/,
-  /(?:Error|Exception):|^panic:/,
+  /(?:Error|Exception):|^panic:|^\S+: error:/,
 ];
 /** The stack that Node.js and Java print after an exception. */
 const STACK_FRAME = /^(?:at \S|\.\.\. \d+ more$)/;
@@ -54,13 +54,15 @@ const LINE_LENGTH = 300;
 /**
  * The last line of `output`, behind the error that has led to it. A server's last line often says only "database
  * system is shut down" or "Aborting". Empty if there is no output.
+ *
+ * @param searchedLines Infinity for a program without clients, such as initdb, which may print pages after its error
  */
-export function lastMessage(output: string): string {
+export function lastMessage(output: string, searchedLines = LAST_LINES): string {
   const lines = output
     .split('\n')
     .map((line) => line.trim())
     .filter((line) => line !== '' && !STACK_FRAME.test(line))
-    .slice(-LAST_LINES);
+    .slice(-searchedLines);
   const [cause] = SEVERITIES.flatMap((severity) => lines.filter((line) => severity.test(line)));
   const causeAt = cause === undefined ? -1 : lines.indexOf(cause);
   return lines

@@ -54,6 +54,13 @@ export async function recordLoss(options: StampOptions): Promise<RestartVerdict>
   return second;
 }
 
+/** For a server that has ended by itself, and was saving until then. The stamp says so, unless it has a finding. */
+export async function recordSavedUntilEnd(options: StampOptions): Promise<void> {
+  const found = await identify(options);
+  if (found.kind !== 'marked' || decide(options.expected, found) !== 'serve') return;
+  if (found.loss === undefined) await renewStamp(options, found);
+}
+
 /** @throws HoldfastError SERVICE_DATA_UNSUITABLE if the mark has a finding that no repair has ended */
 export async function refuseAfterLoss(
   options: StampOptions,

@@ -261,6 +261,8 @@ export type Service = {
     /** Each audit and each graceful stop asks it about the running server. */
     check(site: Site, setup: Setup): Promise<RestartVerdict>;
     describeLoss(site: Site, setup: Setup): Promise<Loss>;
+    /** Whether the output of a server that has ended by itself proves that it was saving until its end. */
+    savedUntilEnd(output: string): boolean;
   };
   /** What the program itself uses to tell its instances apart. */
   identifier?(site: Site, setup: Setup): Promise<string>;

@@ -11,12 +11,12 @@ import { untilReleased } from '../programs/readiness.ts';
 import { WIND_UP_MS } from '../programs/start-progress.ts';
 import type { ServiceAction } from './action.ts';
 import type { CacheWarmer } from './cache-warmer.ts';
-import { recordLoss } from './loss.ts';
+import { recordLoss, recordSavedUntilEnd } from './loss.ts';
 import { detachedPathOf, type OutsideServers, TOOL_WAIT_MS } from './outside-servers.ts';
 import type { Service } from './port.ts';
 import type { ServiceMonitor } from './service-monitor.ts';
 import type { Sites } from './sites.ts';
-import { sealData } from './stamp.ts';
+import { type StampOptions, sealData } from './stamp.ts';
 
 /** A stop waits no longer for its clean-up and its seal. Without a seal, the next start only checks less. */
 const AFTER_STOP_TIMEOUT_MS: Millis = 2_000;
@@ -65,6 +65,7 @@ export class Stopper {
     // A tool that waits for this server's end starts another one, perhaps too late for the search below.
     const isToolWaiting = await this.#outside.isToolRunning(this.#sites.subjectOf(action));
     const wasSaving = isOwnRunning && (await this.#confirmSaving(action));
+    if (!isOwnRunning) await this.#noteSavedUntilEnd(action);
     const own = isOwnRunning ? await stop() : null;
     if (own !== null && own.status !== 0) return own;
     // Also after the stop of its own server: a `pg_ctl restart` may have waited for just that.
@@ -129,6 +130,29 @@ export class Stopper {
   /** The last chance to find a loss that the monitor has not seen yet. A seal would end such a finding. */
   async #confirmSaving(action: ServiceAction): Promise<boolean> {
     if (this.#service.saving === undefined) return true;
+    return await this.#askBeforeStop(
+      action,
+      async (options) => (await recordLoss(options)).kind === 'safe',
+    );
+  }
+
+  /** Otherwise the next start would have to suspect that a server which an operator has shut down was not saving. */
+  async #noteSavedUntilEnd(action: ServiceAction): Promise<void> {
+    const { saving } = this.#service;
+    if (saving === undefined) return;
+    await this.#askBeforeStop(action, async (options) => {
+      const [application] = this.#sites.asApplication(action);
+      const wasSaving = saving.savedUntilEnd(await this.#applications.outputOfEnded(application));
+      if (wasSaving) await recordSavedUntilEnd(options);
+      return wasSaving;
+    });
+  }
+
+  /** False also if the server has never been ready, or if the answer is late. */
+  async #askBeforeStop(
+    action: ServiceAction,
+    ask: (options: StampOptions) => Promise<boolean>,
+  ): Promise<boolean> {
     if (this.#unready.has(keyOf(action))) return false;
     action.progress?.({ withinMs: BEFORE_STOP_TIMEOUT_MS + WIND_UP_MS });
     return await withDeadline({
@@ -137,7 +161,7 @@ export class Stopper {
       outer: action.signal,
       work: async (signal) => {
         const setup = await this.#sites.setupOutsideStart({ ...action, signal });
-        return (await recordLoss(this.#sites.stampOptions(action, setup))).kind === 'safe';
+        return await ask(this.#sites.stampOptions(action, setup));
       },
       late: () => false,
       // The server must stop even if its disk has failed.

@@ -52,3 +52,11 @@ it.each([
 ])('no escape character is left of %j', (output, plain) => {
   expect(withoutEscapes(output)).toBe(plain);
 });
+
+it.each([
+  ['initdb: error: could not write file "x": No space left on device', 1],
+  ['[ERROR] InnoDB: preallocating 100663296 bytes for file ./ib_logfile101 failed', 30],
+])('the message of a set-up program has its error: %s', (error, laterLines) => {
+  const output = `creating subdirectories ... ok\n${error}\n${'removing contents\n'.repeat(laterLines)}`;
+  expect(lastMessage(output, Infinity)).toBe(`${error} | removing contents`);
+});

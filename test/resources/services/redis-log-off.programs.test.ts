@@ -108,6 +108,29 @@ describe.each(['save', 'shutdown'])('if Redis ends after %s, before any check', 
   });
 });
 
+describe('after a SIGTERM', () => {
+  async function restartedAfterSigterm(before: string) {
+    const service = await runningRedis();
+    await service.shell(
+      `${before}; pid=$(cat $run/pid); kill $pid; while kill -0 $pid; do sleep 0.1; done`,
+    );
+    await service.act('stop');
+    await service.start();
+    return service;
+  }
+
+  it('a healthy Redis is well again', async () => {
+    const { check, read } = await restartedAfterSigterm('true');
+    expect(await check()).toMatchObject(WELL);
+    expect(await read()).toEqual(['first']);
+  });
+
+  it('the snapshot of a Redis whose log was off is kept', async () => {
+    const { check } = await restartedAfterSigterm(LOG_OFF);
+    expect((await check()).detail).toContain('dump.rdb.kept may have writes');
+  });
+});
+
 it('snapshots are kept only without a stop, and only two of them', async () => {
   const { shell, act, start } = await runningRedis();
   const kept = () => shell('ls $data | grep kept || true');

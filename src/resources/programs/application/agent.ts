@@ -102,6 +102,12 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     return this.runs(action) && this.#running.get(keyOf(action))?.isForeign === true;
   }
 
+  /** The end of what the application has printed, if it has ended by itself and no stop has followed yet. */
+  async outputOfEnded(action: Action): Promise<string> {
+    const run = this.#running.get(keyOf(action));
+    return run?.hasEnded && !run.isForeign ? await run.secretOutput(OUTPUT_BYTES) : '';
+  }
+
   /** Resolves when the present main process has ended, or at once if there is none. */
   async untilEnded(action: Action): Promise<void> {
     await this.#running.get(keyOf(action))?.ended;

@@ -4,7 +4,7 @@
  *
  * If the log stays off, the start is refused (`services/loss.ts`). If Redis ends before a check has seen it, the disk
  * shows only a snapshot that is newer than the log. A healthy Redis leaves that too, and clocks can be wrong. So such a
- * snapshot never stops a start, but it is kept under another name.
+ * snapshot never stops a start, but it is kept under another name, unless Redis's last words show that its log was on.
  */
 import type { Stats } from 'node:fs';
 import { basename, dirname } from 'node:path';
@@ -62,6 +62,15 @@ export async function turnLogOn(site: Site, setup: Setup): Promise<void> {
   if ((await existingLog(site, files, setup)) !== files.manifest) return;
   const [settings, socket] = [`${site.directory}/redis.conf`, `${site.run}/socket`];
   await setup.run('sh', '-c', TURN_ON, settings, socket, redisTool(site, 'cli'));
+}
+
+/** Redis syncs its log in a shutdown only if that log is on. Reference: `finishShutdown` in its server.c. */
+export function savedUntilEnd(output: string): boolean {
+  const shutdown = output.slice(Math.max(0, output.lastIndexOf('User requested shutdown')));
+  return (
+    /[#*] Calling fsync\(\) on the AOF file.*is now ready to exit[^\n]*\s*$/s.test(shutdown) &&
+    !/initial AOF|error|fail/i.test(shutdown)
+  );
 }
 
 export async function describeLoss(site: Site, setup: Setup): Promise<Loss> {

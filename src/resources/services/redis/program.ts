@@ -24,6 +24,7 @@ import {
   describeLoss,
   keepNewerSnapshot,
   reportNewerSnapshot,
+  savedUntilEnd,
   turnLogOn,
 } from './log-off.ts';
 import { fillCopiedLog, repairLog } from './log-repair.ts';
@@ -70,7 +71,7 @@ export const service: Service = {
     return [`${site.directory}/${files.manifest}`, await currentLog(site, files, setup)];
   },
 
-  saving: { check: checkOpenLog, describeLoss },
+  saving: { check: checkOpenLog, describeLoss, savedUntilEnd },
   flush: turnLogOn,
 
   create: (draft, _site, setup) =>
