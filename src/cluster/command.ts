@@ -259,6 +259,8 @@ export const commandSchema = z.discriminatedUnion('kind', [
     node: name,
     /** False: the resources were torn down by force. */
     clean: z.boolean(),
+    /** The processes that the owner has killed, although they were no part of the group. Missing: none. */
+    killed: text.optional(),
     /** `guardian` needs the secret whose hash was committed for this epoch. */
     proof: z.enum(['owner', 'guardian']),
     secret: text.nullable(),

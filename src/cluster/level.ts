@@ -63,6 +63,9 @@ export const TRIAL_LEVEL = 4;
 /** From this level on, a database may be declared as a read replica, and the planner lets it yield. */
 export const READ_REPLICA_LEVEL = 4;
 
+/** From this level on, the report of a stop names the holders of a file system that it has killed. */
+export const KILLED_LEVEL = 4;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'pin-image': CONTAINER_LEVEL,
 };
@@ -73,6 +76,7 @@ export function levelNeeded(command: Command): number {
   if (hasKeyDisposable(command) || 'renewsImages' in command) return CONTAINER_LEVEL;
   if (command.kind === 'set-witness' && command.address?.startsWith('disk:iqn.')) return WWID_LEVEL;
   if ('withRepairs' in command) return REPAIRS_LEVEL;
+  if ('killed' in command) return KILLED_LEVEL;
   if (namesReplicated(command)) return REPLICATED_LEVEL;
   if (namesReadReplica(command)) return READ_REPLICA_LEVEL;
   if (hasKeyFiles(command)) return FILES_LEVEL;

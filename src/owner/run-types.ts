@@ -38,6 +38,8 @@ export type ActionEnd = {
   readonly hasRecovered?: boolean;
   /** `stop` only: it ended by force, and not gracefully. */
   readonly byForce?: boolean;
+  /** `stop` only: it has killed processes that are no part of the resource. `detail` names them. */
+  readonly hasKilled?: true;
   /** `suspend` of an application only: it is not a process in a cgroup, so only its stop takes it away. */
   readonly staysActive?: true;
 };

@@ -126,6 +126,7 @@ function evidence({ self }: PlannerInput, group: GroupState): Evidence {
   if (down && releaseReason === 'failover' && group.leftClean === true)
     return { kind: 'reported', ...seen, detail: `${group.previousOwner} ${STOPPED_GRACEFULLY}` };
   const fate = down ? 'has stopped the group' : 'is gone, and did not report a stop';
-  const kind = releaseReason === 'move' ? 'operator' : 'reported';
+  const isOrdered = releaseReason === 'move' || (releaseReason === 'restart' && down);
+  const kind = isOrdered ? 'operator' : 'reported';
   return { kind, ...seen, detail: `${group.previousOwner} ${fate}` };
 }

@@ -174,6 +174,8 @@ export type Outcome = {
   readonly recoveryMs?: Millis;
   /** `stop` only: it is down, but a process was killed, and its data may be half-written. */
   readonly byForce?: boolean;
+  /** `stop` only: it has killed processes that are no part of the resource. `detail` names them. */
+  readonly hasKilled?: true;
   /** The user or program that this node lacks. A standby's verdict has it in place of `detail`. */
   readonly missing?: string;
 };
@@ -254,7 +256,7 @@ export type ResourceAgent = {
   /** Class `address` only: restores what has vanished, while the group serves. Default: `start`. */
   repair?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   monitor(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
-  /** File systems only: the answer of `monitor` about free space, without any I/O. FILESYSTEM_FULL: there is none. */
+  /** File systems only: what `monitor` says about free space, without a wait. FILESYSTEM_FULL: there is none. */
   checkFreeSpace?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /** Reports a change at once (a process exit, a lost key), until the context's signal aborts. */
   watch(

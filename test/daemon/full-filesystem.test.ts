@@ -35,7 +35,10 @@ async function expectWaiting(owner: string, epoch: number): Promise<void> {
   expect(group()).toMatchObject({ owner, epoch, served: false });
   expect(group().why).toContain('app: waits, because data is full: no block is free');
   expect(status().verdict.dangers).toMatchObject([
-    { level: 'critical', text: `g is not served, and data is full: delete files on ${owner}` },
+    {
+      level: 'critical',
+      text: `g is not served, and data is full: add or free space on ${owner}, but never delete a server's own files`,
+    },
   ]);
 }
 

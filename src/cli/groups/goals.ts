@@ -130,7 +130,8 @@ export function keepingDefinitions(redefined: readonly string[], goal: Goal): Go
 }
 
 function wayBack(group: string): string {
-  return `correct the file; if the old program can still read the data, \`holdfast apply --rollback ${group}\` returns to it`;
+  const rollback = `\`holdfast apply --rollback ${group}\``;
+  return `correct the file; if the old program can still read the data, ${rollback} returns to it`;
 }
 
 function goalOfGroup(

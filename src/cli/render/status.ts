@@ -5,7 +5,7 @@
 
 import { durationText } from '../../lib/duration.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
-import { conditionText, mtuMismatches, votesOf } from '../../operator/api/alerts.ts';
+import { conditionText, mtuMismatches, plannedText, votesOf } from '../../operator/api/alerts.ts';
 import type {
   Alert,
   Answer,
@@ -83,7 +83,8 @@ function quorumAdvice(status: ClusterStatus): readonly string[] {
   return isLost ? [PROBLEMS.NO_QUORUM.remedy] : [];
 }
 
-function headline({ served, dangers }: Verdict): string {
+function headline(verdict: Verdict): string {
+  const [served, { dangers }] = [plannedText(verdict), verdict];
   return dangers.length === 0 ? served : `${served}; ${counted(dangers.length, 'alert')}`;
 }
 

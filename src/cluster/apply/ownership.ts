@@ -217,7 +217,8 @@ export const stopped: GroupRule<'stopped'> = (state, group, command) => {
   const powerDuties = group.powerDuties.filter((duty) => duty.epoch !== epoch);
   const left = clean ? afterCleanStop(group, epoch) : group;
   const ended = { ...(epoch === group.epoch ? disowned(left) : left), unfinished, powerDuties };
-  const detail = `${clean ? 'in order' : 'by force'}, says the ${proof}`;
+  const killed = command.killed === undefined ? '' : `; ${command.killed}`;
+  const detail = `${clean ? 'in order' : 'by force'}, says the ${proof}${killed}`;
   const hasFailed = group.failures.some((failure) => failure.epoch === epoch);
   const hasServed = epoch === group.epoch && epoch === group.servedEpoch && !hasFailed;
   // After a stop of the whole cluster, either node must be able to start the group.

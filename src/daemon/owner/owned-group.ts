@@ -14,11 +14,13 @@
  * Reference: src/lease/README.md, "Ownership and lease" and "Restart and disarm".
  */
 
+import { clipped } from '../../cluster/apply/result.ts';
 import { asStoppedAtShutdown } from '../../cluster/bare-timeouts.ts';
 import type { Command, CommandOf } from '../../cluster/command.ts';
 import { criticalIn } from '../../cluster/critical.ts';
 import type { GroupDefinition } from '../../cluster/definition.ts';
 import { withNeeds } from '../../cluster/dependencies.ts';
+import { isTooNew } from '../../cluster/level.ts';
 import { newAddressesOf } from '../../cluster/new-addresses.ts';
 import { openEditOf } from '../../cluster/open-edit.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
@@ -101,6 +103,8 @@ export class OwnedGroup extends Part<keyof Node> {
   private readonly assignedMs: Millis;
   private probesLeft = 0;
   private heldReport: { readonly command: Command; readonly untilMs: Millis } | null = null;
+  /** By resource: the processes that its last stop has killed, for the history. */
+  private readonly killed = new Map<string, string>();
   private readonly cover: Cover;
   private readonly plannedStop: PlannedStop;
   private readonly service = new ServiceRecord();
@@ -462,7 +466,9 @@ export class OwnedGroup extends Part<keyof Node> {
   }
 
   /** A stop that has succeeded may still have left something undone. */
-  private logRemark(resource: string, { code, detail }: ActionEnd): void {
+  private logRemark(resource: string, { code, detail, hasKilled }: ActionEnd): void {
+    if (hasKilled) this.killed.set(resource, `to stop ${resource}, it ${detail}`);
+    else this.killed.delete(resource);
     if (code !== null || detail === '') return;
     const facts = { ...this.ownership, resource, detail };
     this.effects.push(log('warn', 'a resource stopped with errors', facts));
@@ -572,13 +578,19 @@ export class OwnedGroup extends Part<keyof Node> {
     this.sendHeldReport();
     if (command.kind === 'repair' && command.action === 'restart')
       this.heldReport = { command, untilMs: now + QUICK_RESTART_MS };
-    else if (command.kind === 'stopped') this.effects.push(report(this.dated(command, now)));
+    else if (command.kind === 'stopped')
+      this.effects.push(report(this.dated(this.withKilled(command), now)));
     else this.effects.push(report(command));
   }
 
   private recordService(now: Millis): void {
     const ended = this.service.observe(serviceFactsOf(this.node, this, now), now);
     if (ended !== null) this.effects.push(resumedReport(this.context, ended));
+  }
+
+  private withKilled(command: CommandOf<'stopped'>): CommandOf<'stopped'> {
+    const named = { ...command, killed: clipped([...this.killed.values()].join('; ')) };
+    return this.killed.size === 0 || isTooNew(this.node.replica.state, named) ? command : named;
   }
 
   private dated(command: CommandOf<'stopped'>, now: Millis): Command {

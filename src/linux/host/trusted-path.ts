@@ -129,11 +129,16 @@ export async function withPinned<T>(
  * file's owner holds a lease on it, the read fails with EAGAIN instead of waiting.
  */
 export async function readPinned(pinned: Pinned, mostBytes: number): Promise<string> {
+  return (await readPinnedBytes(pinned, mostBytes)).toString('utf8');
+}
+
+/** As `readPinned`, for a file that is no text. */
+export async function readPinnedBytes(pinned: Pinned, mostBytes: number): Promise<Buffer> {
   requireRegular(pinned);
   const read = async () => {
     await using file = await openUnshared(pinned.handle, constants.O_RDONLY | constants.O_NONBLOCK);
     const { buffer, bytesRead } = await file.read(Buffer.alloc(mostBytes), 0, mostBytes, 0);
-    return buffer.toString('utf8', 0, bytesRead);
+    return buffer.subarray(0, bytesRead);
   };
   // The handle does not tell on which disk the file lies.
   return await inShare(shareOf(pinned.path), read).catch(withPathOf(pinned));

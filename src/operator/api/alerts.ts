@@ -8,6 +8,7 @@
  * the leader cannot see as `isLocal`.
  */
 
+import { spaceUseIn } from '../../lib/space-use.ts';
 import { inParentheses } from '../explain/entry.ts';
 import {
   catchUpText,
@@ -17,8 +18,10 @@ import {
   unequalLegs,
 } from '../explain/mirror-text.ts';
 import {
+  isOnItsWay,
   moveOutlook,
   outageLine,
+  PLANNED,
   type ProblemLine,
   problemText,
   refusalsText,
@@ -66,6 +69,13 @@ export function verdictOf(status: Facts): Verdict {
   const more = rest.length === 0 ? '' : ` (and ${rest.length} more)`;
   const line = first === undefined ? served : `${served}; ${problemText(first)}${more}`;
   return { level: alerts[0]?.level ?? 'ok', served, line, dangers: alerts };
+}
+
+/** `served`, with a remark if each group that is down is on its planned way. */
+export function plannedText({ served, dangers }: Verdict): string {
+  const critical = dangers.filter(({ level }) => level === 'critical');
+  const isPlanned = critical.length > 0 && critical.every((alert) => alert.isPlanned);
+  return isPlanned ? `${served} (planned)` : served;
 }
 
 /** Such as `starting: recovering, 62 %`. */
@@ -259,13 +269,6 @@ function volumeAlerts(
   ];
 }
 
-/** A living owner stops the group on request, or starts it for a reason other than a failure. */
-function isOnItsWay({ phase, reason, owner }: GroupStatus, members: readonly MemberStatus[]) {
-  const starts = phase === 'taking-over' && ['move', 'boot', 'retry'].includes(reason);
-  const isAlive = members.some(({ node, state }) => node === owner && state === 'alive');
-  return isAlive && (starts || phase === 'releasing');
-}
-
 const FLOODED = 'CLIENT_NETWORK_FLOODED';
 const FULL = 'FILESYSTEM_FULL';
 /** These keep a group off a node that has passed its preflight check, also after the owner's death. */
@@ -379,15 +382,19 @@ function groupAlerts(status: GroupStatus, { members, volumes, mode: clusterMode 
   if (ofMirrors.length > 0) return [...ofMirrors, ...unusual];
   const full = resources.find((resource) => holdsFiles(resource) && resource.code === FULL);
   if (!served && full !== undefined) {
-    const [remedy, command] =
-      full.type === 'filesystem' ? ['delete files', `problems ${FULL}`] : ['free space', why];
-    const text = `${group} is not served, and ${full.resource} is full: ${remedy} on ${owner}`;
+    const command = full.type === 'filesystem' ? `problems ${FULL}` : why;
+    const use = inParentheses(spaceUseIn(resources)?.text ?? '');
+    const remedy = `add or free space on ${owner}, but never delete a server's own files`;
+    const text = `${group} is not served, and ${full.resource} is full${use}: ${remedy}`;
     return [...alert(text, command, 'critical'), ...unusual];
   }
   if (!served) {
-    const down = critical(outageLine(status, members));
-    const marks = isOnItsWay(status, members) && { isPlanned: true };
-    return [...down.map((raised) => ({ ...raised, ...marks })), ...unusual];
+    const line = outageLine(status, members);
+    const marks = isOnItsWay(status, members) && {
+      isPlanned: true,
+      text: `${PLANNED}${line.text}`,
+    };
+    return [...critical(line).map((raised) => ({ ...raised, ...marks })), ...unusual];
   }
   if (status.stalled !== undefined) {
     const text = `${group} waits for its ${status.stalled} on ${owner}`;

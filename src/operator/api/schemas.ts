@@ -185,6 +185,12 @@ const groupStatus = fields({
   reason: z.enum([...reasonSchema.options, 'retry']).describe('`retry`: a first start has failed'),
   served: z.boolean().describe('the owner is alive, and reports that it answers clients'),
   servedEpoch: epoch.optional().describe('the newest epoch that has answered clients; 0: none'),
+  isPlanned: z
+    .boolean()
+    .optional()
+    .describe(
+      'it is down because of a command or a planned move; missing: it is served, or that is unknown',
+    ),
   servedSince: fields({
     atMs: millis.describe('in milliseconds since 1970'),
     isExact: z.boolean().describe('false: the history has forgotten the start, which was earlier'),

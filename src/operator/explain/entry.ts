@@ -105,9 +105,7 @@ function eventText(entry: HistoryEntry): string {
       if (reason === 'boot') return `${from ?? 'the owner'} was told to stop it${more}`;
       return `${reason ?? 'release'}: ${from ?? 'the owner'} was told to hand it over${aim}${more}`;
     case 'stopped':
-      if (detail.endsWith('guardian'))
-        return `${who}'s guardian reported that it killed the group's processes`;
-      return `${who} reported that it stopped the group ${entry.clean ? 'cleanly' : 'after a failure or by force'}`;
+      return stopText(who, entry);
     case 'fenced':
       return `${who} reserved ${detail || 'the disk'}`;
     case 'power-fenced':
@@ -221,6 +219,14 @@ function eventText(entry: HistoryEntry): string {
   }
 }
 
+function stopText(who: string, { detail, clean }: HistoryEntry): string {
+  if (detail.endsWith('guardian'))
+    return `${who}'s guardian reported that it killed the group's processes`;
+  const killed = /says the owner(; .*)/s.exec(detail)?.[1] ?? '';
+  const how = clean ? (killed === '' ? ' cleanly' : '') : ' after a failure or by force';
+  return `${who} reported that it stopped the group${how}${killed}`;
+}
+
 /** The log calls each first start of a group `boot`, although no machine need have booted. */
 export function reasonText({
   reason,
@@ -231,9 +237,13 @@ export function reasonText({
   return evidence?.kind === 'reported' ? 'retry' : 'start';
 }
 
-/** The owner has stopped the group gracefully by itself, as its daemon does when it ends. The log says `failover`. */
+/**
+ * The owner has stopped the group gracefully by itself, as its daemon does when it ends. Or another node has ended an
+ * ordered restart. The log says `failover` for both.
+ */
 export function isSwitchover({ reason, evidence }: Pick<HistoryEntry, 'reason' | 'evidence'>) {
-  return reason === 'failover' && evidence?.detail.endsWith(STOPPED_GRACEFULLY) === true;
+  if (reason !== 'failover' || evidence === null) return false;
+  return evidence.kind === 'operator' || evidence.detail.endsWith(STOPPED_GRACEFULLY);
 }
 
 /** What stands before the text of an entry: `web (epoch 3): `, `volume shared: `, or nothing. */

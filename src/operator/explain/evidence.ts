@@ -81,7 +81,7 @@ function release(own: History, { index, from }: HistoryEntry): readonly Sentence
   const entry = before.findLast(({ event }) => event === 'assigned' || event === 'released');
   if (entry?.event !== 'released' || entry.from !== from) return [];
   const { node, reason, detail } = entry;
-  if (reason === 'boot') return [quoted(entry)];
+  if (reason === 'boot' || reason === 'restart') return [quoted(entry)];
   const target = node === null ? '' : ` to ${node}`;
   return [proven(entry, `${from} was told to hand it over${target} (${reason}), ${detail}.`)];
 }
@@ -106,7 +106,7 @@ function decision({ node, from, reason, evidence, epoch }: HistoryEntry): string
       if (isSwitchover({ reason, evidence })) return `${given} by switchover${detail}.`;
       return `${given} by ${reasonText({ reason, evidence })}. ${loser} could not keep the group${detail}.`;
     case 'operator':
-      return `${given} by ${reason ?? 'move'}, as ordered${detail}.`;
+      return `${given} by ${reasonText({ reason: reason ?? 'move', evidence })}, as ordered${detail}.`;
   }
 }
 

@@ -11,6 +11,7 @@ import { durationText } from '../../lib/duration.ts';
 import { showsDeath } from '../../lib/evidence.ts';
 import type { Epoch, Millis } from '../../lib/ids.ts';
 import type { GroupStatus, Timeline } from '../api/operator.ts';
+import { isPlannedRelease } from './planned.ts';
 import { servesClients } from './problem-line.ts';
 
 /** Times are those of the wall clock. `endMs` is null while the period lasts. */
@@ -157,9 +158,7 @@ class Periods {
     const { event, reason } = entry;
     const last = this.all.at(-1);
     if (last?.kind === 'served') {
-      // A release that comes with a date has found the group out of service already.
-      const isPlanned =
-        event === 'released' && reason !== 'failover' && entry.unservedMs === undefined;
+      const isPlanned = isPlannedRelease(entry);
       this.close(atMs);
       this.all.push({ ...openOutage(last.owner, atMs), isPlanned });
       this.beginning = 'undated';

@@ -64,6 +64,21 @@ export function waitCodeOf({ why }: Pick<GroupStatus, 'why'>): string {
   return /^([A-Z_]+): /.exec(why)?.[1] ?? '';
 }
 
+/** Stands before the line about a group that `isOnItsWay`. */
+export const PLANNED = 'planned: ';
+
+/** The group is down because of a planned stop or start, and nothing has gone wrong with that so far. */
+export function isOnItsWay(status: GroupStatus, members: readonly MemberStatus[]): boolean {
+  const { owner, phase, reason, stalled } = status;
+  const looksPlanned =
+    phase === 'releasing' || (phase === 'taking-over' && ['move', 'boot'].includes(reason));
+  if (!(status.isPlanned ?? looksPlanned) || stalled !== undefined || isBlocked(status))
+    return false;
+  const isAlive = members.some(({ node, state }) => node === owner && state === 'alive');
+  const code = waitCodeOf(status);
+  return (owner === null || isAlive) && ['', 'WAITS_FOR_GROUP', ...USUAL_WAITS].includes(code);
+}
+
 /** Why a group that should run is not served. The node that made the status must be quorate. */
 export function outageLine(status: GroupStatus, members: readonly MemberStatus[]): ProblemLine {
   const { group, owner, phase, stalled, edit } = status;

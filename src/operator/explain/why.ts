@@ -8,6 +8,7 @@ import { failureText } from '../../cluster/apply/edits.ts';
 import { exceptFor } from '../../cluster/rollback.ts';
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { durationText } from '../../lib/duration.ts';
+import { spaceUseIn } from '../../lib/space-use.ts';
 import { STOPS_PLANNED_MOVES } from '../../lib/standby-warnings.ts';
 import { conditionText, votesOf } from '../api/alerts.ts';
 import type {
@@ -48,7 +49,14 @@ import {
   remediesIn,
 } from './explanation.ts';
 import { mirrorText } from './mirror-text.ts';
-import { failureLine, problemText, refusalLine, waitCodeOf } from './problem-line.ts';
+import {
+  failureLine,
+  isOnItsWay,
+  PLANNED,
+  problemText,
+  refusalLine,
+  waitCodeOf,
+} from './problem-line.ts';
 import { waitSentences } from './wait-times.ts';
 import { lagRemedies, mirrorEvidence, mirrorOutage, remediesOfLegs } from './why-mirror.ts';
 import { pauseAdvice } from './why-timeouts.ts';
@@ -153,6 +161,8 @@ function servedAnswer(status: ClusterStatus, own: History, group: GroupStatus): 
 function arrival({ from, node, reason, evidence }: HistoryEntry): string {
   if (reason === 'boot' || from === null) return 'It was started there.';
   if (isSwitchover({ reason, evidence })) return `${from} stopped it gracefully, so it moved.`;
+  if (reason === 'restart' && evidence?.kind === 'operator')
+    return 'It was restarted there, as planned.';
   if (reason === 'restart' || from === node) return 'It was started there again.';
   if (reason === 'move') return `It was moved there from ${from}.`;
   if (evidence?.detail.includes('PRIMARY_CRASHED'))
@@ -207,7 +217,10 @@ function outlook(status: ClusterStatus, group: GroupStatus): string {
   return follows ? 'It follows the group that it runs with.' : 'No other node can take it now.';
 }
 
-function outageAnswer({ quorate, node }: ClusterStatus, status: GroupStatus): readonly string[] {
+function outageAnswer(
+  { quorate, node, members }: ClusterStatus,
+  status: GroupStatus,
+): readonly string[] {
   const { group, why } = status;
   if (!quorate)
     return [
@@ -217,7 +230,8 @@ function outageAnswer({ quorate, node }: ClusterStatus, status: GroupStatus): re
   const stopped = stoppedText(status);
   if (stopped !== null) return [`${group} is ${stopped}.`];
   const line = failureLine(status) ?? refusalLine(status);
-  return [line === null ? `${group} is not served: ${why}.` : `${problemText(line)}.`];
+  const text = line === null ? `${group} is not served: ${why}` : problemText(line);
+  return [`${isOnItsWay(status, members) ? PLANNED : ''}${text}.`];
 }
 
 function afterFailures(group: GroupStatus): readonly Sentence[] {
@@ -231,6 +245,11 @@ function repairInPlace(status: GroupStatus): readonly string[] {
   if (mount === undefined || waitCodeOf(status) !== 'GROUP_RESTS') return [];
   const command = `holdfast maintenance --group ${status.group} --up-to ${mount.resource}`;
   return [`To reach its files, run \`${command}\`.`];
+}
+
+function spaceRemedies({ resources }: GroupStatus): readonly string[] {
+  const use = spaceUseIn(resources);
+  return use?.advice ? [`Of the used space, ${use.text}. ${use.advice}`] : [];
 }
 
 function groupRemedies(
@@ -264,6 +283,7 @@ function groupRemedies(
       [...codes, why, isOwnerDead ? 'NODE_DEAD' : '', ...bars],
       remediesOfLegs([group]),
     ),
+    ...spaceRemedies(group),
     ...lagRemedies(group),
     ...repairInPlace(group),
     ...ordersFor(status, 'group', group.group),

@@ -3,6 +3,7 @@
  * new alert of `operator/api/alerts.ts` notifies by itself.
  *
  * - An alert must last before it is told. The time adds up across short gaps, so a flapping alert is told too.
+ * - A planned interruption is told as a warning first, because the cluster cannot know yet whether it will fail.
  * - Every node watches, but only one tells: the leader, or the first of the nodes without a majority.
  * - A node tells an alert once, and later tells its end. A new leader cannot know what was told, so it tells again.
  * - Alerts that are due together go into one report.
@@ -23,6 +24,8 @@ export const LOOK_EVERY_MS: Millis = 1_000;
 export const TIMEOUT_MS: Millis = 5_000;
 /** For a group that moves or starts as planned. Its application may take a while to stop and to start. */
 export const PLANNED_TIMEOUT_MS: Millis = 120_000;
+/** Until the warning about such a group. */
+export const SLOW_PLAN_MS: Millis = 10_000;
 /** An alert has ended when it was absent for this long. */
 export const CLEAR_MS: Millis = 10_000;
 /** Between two reports of one sort. */
@@ -58,13 +61,18 @@ export class AlertWatch {
   /** Call it every `LOOK_EVERY_MS`. Each call counts as that time, so a stalled node does not report a blip. */
   look(status: ClusterStatus, now: Millis): readonly AlertReport[] {
     const standing = Map.groupBy(status.verdict.dangers, keyOf);
+    for (const [key, [alert]] of [...standing]) {
+      const isTold = this.#watched.get(key)?.told != null;
+      if (alert?.isPlanned && alert.level === 'critical' && !isTold)
+        standing.set(`${SLOW_PLAN}${key}`, [{ ...alert, level: 'warning' }]);
+    }
     for (const [key, alerts] of standing) this.#see(key, alerts.reduce(joined), now);
     const [begun, over] = [[], []] as [Watched[], Watched[]];
     const hides = hiddenBy(status);
     const speaks = isSpeaker(status);
     for (const [key, watched] of this.#watched) {
       if (standing.has(key)) {
-        if (isDue(watched, now) && (watched.danger.isLocal || speaks(watched.danger)))
+        if (isDue(key, watched, now) && (watched.danger.isLocal || speaks(watched.danger)))
           begun.push(watched);
       } else if (now - watched.seenMs >= watched.clearMs) {
         Object.assign(watched, FRESH);
@@ -104,6 +112,8 @@ export class AlertWatch {
   }
 }
 
+/** Begins the key of the warning that comes before a planned alert. */
+const SLOW_PLAN = 'slow/';
 const FRESH = { untoldMs: 0, unplannedMs: 0 };
 
 /** The text is left out, because it may show a progress. */
@@ -115,8 +125,9 @@ function joined(first: Alert, next: Alert): Alert {
   return { ...first, text: `${first.text}; ${next.text}` };
 }
 
-function isDue({ untoldMs, unplannedMs, told }: Watched, now: Millis): boolean {
-  const hasLasted = unplannedMs >= TIMEOUT_MS || untoldMs >= PLANNED_TIMEOUT_MS;
+function isDue(key: string, { untoldMs, unplannedMs, told }: Watched, now: Millis): boolean {
+  const plannedMs = key.startsWith(SLOW_PLAN) ? SLOW_PLAN_MS : PLANNED_TIMEOUT_MS;
+  const hasLasted = unplannedMs >= TIMEOUT_MS || untoldMs >= plannedMs;
   return hasLasted && (told === null || now - told.atMs >= STEADY_MS);
 }
 

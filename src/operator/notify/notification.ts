@@ -7,7 +7,8 @@ import type { HistoryEntry } from '../../cluster/state.ts';
 import { SEVERITIES } from '../../config/types.ts';
 import { isGiveBack } from '../../lib/give-back.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
-import type { Alert, ClusterStatus } from '../api/operator.ts';
+import { plannedText } from '../api/alerts.ts';
+import type { Alert, ClusterStatus, Verdict } from '../api/operator.ts';
 import { entryText, subjectText } from '../explain/entry.ts';
 import { problemText } from '../explain/problem-line.ts';
 import type { AlertReport } from './alert-watch.ts';
@@ -62,10 +63,11 @@ const SEVERITY_OF: Partial<Readonly<Record<HistoryEntry['event'], Severity>>> = 
 
 type Sender = { readonly cluster: string; readonly from: NodeId };
 
-/** Returns null for an event that needs no notification. */
+/** Returns null for an event that needs no notification. `isPlanned` is about the group's interruption, if known. */
 export function notificationOf(
   entry: HistoryEntry,
   { cluster, from }: Sender,
+  isPlanned?: boolean,
 ): Notification | null {
   const usual = SEVERITY_OF[entry.event];
   if (usual === undefined) return null;
@@ -78,7 +80,7 @@ export function notificationOf(
     from,
     severity: failedOver || isGiveBack(entry) ? 'warning' : usual,
     topic: [event, group ?? volume ?? '', node ?? ''].join('/'),
-    text: `${cluster}: ${subject}${entryText(entry)}`,
+    text: `${cluster}: ${subject}${effectText(entry, isPlanned)}${entryText(entry)}`,
     group,
     ...(volume && { volume }),
     node,
@@ -87,21 +89,28 @@ export function notificationOf(
   };
 }
 
+/** What the clients experience. Empty if the entry's own text says that, and for the first start. */
+function effectText(entry: HistoryEntry, isPlanned: boolean | undefined): string {
+  const { event, from } = entry;
+  if (event === 'takeover-failed') return isGiveBack(entry) ? '' : 'unplanned outage: ';
+  if (event !== 'assigned' || from === null || isPlanned === undefined) return '';
+  return isPlanned ? 'planned interruption: ' : 'unplanned outage: ';
+}
+
 const MOST = { named: 3, listed: 32 };
 
 /** `nowMs` gives each report of one daemon its own id. */
 export function notificationOfAlerts(
-  { level, ended, dangers }: AlertReport,
+  report: AlertReport,
   { node: from, incarnation, verdict }: ClusterStatus,
   { cluster, nowMs }: { readonly cluster: string; readonly nowMs: Millis },
 ): Notification {
+  const { level, ended, dangers } = report;
   const topic = `${ended ? 'ended' : 'danger'}/${level}`;
   const named = dangers
     .slice(0, MOST.named)
     .map((alert) => (ended ? alert.text : `${problemText(alert)} (\`${alert.command}\`)`));
   const more = dangers.length > MOST.named ? ` (and ${dangers.length - MOST.named} more)` : '';
-  // The line names a likely cause of an outage, and shows whether an end is good news.
-  const now = ended || level === 'critical' ? `. Now: ${verdict.line}` : '';
   const only = (kind: Alert['kind']) =>
     dangers.length === 1 && dangers[0]?.kind === kind ? dangers[0].name : null;
   const volume = only('volume');
@@ -111,7 +120,7 @@ export function notificationOfAlerts(
     from,
     severity: ended ? 'info' : level,
     topic,
-    text: `${cluster}: ${ended ? 'ended: ' : ''}${named.join('; ')}${more}${now}`,
+    text: `${cluster}: ${withPresent(`${named.join('; ')}${more}`, report, verdict)}`,
     group: only('group'),
     ...(volume && { volume }),
     node: only('node'),
@@ -120,6 +129,25 @@ export function notificationOfAlerts(
     dangers: dangers.slice(0, MOST.listed),
     ended,
   };
+}
+
+/** An end or a warning must not read as good news while clients get no answer. So then the trouble comes first. */
+function withPresent(
+  news: string,
+  { level, ended, dangers }: AlertReport,
+  verdict: Verdict,
+): string {
+  // The line names a likely cause of an outage.
+  if (level === 'critical' && !ended) return `${news}. Now: ${verdict.line}`;
+  const isAllServed = ['served', 'no groups'].includes(verdict.served);
+  const worse = verdict.dangers.find(
+    (alert) =>
+      alert.level === 'critical' && (ended || !dangers.some(({ text }) => text === alert.text)),
+  );
+  if (worse === undefined && (isAllServed || !ended))
+    return ended ? `ended: ${news}. Now: ${verdict.line}` : `${news}. Now: ${verdict.served}`;
+  const trouble = isAllServed ? worse?.text : plannedText(verdict);
+  return `${trouble}. ${ended ? 'Only this has ended' : 'Also'}: ${news}`;
 }
 
 /** Whether a receiver with this `least` gets it. The end of an alert goes to the receivers of its beginning. */

@@ -11,6 +11,7 @@ import type { AlarmClock } from '../../lib/clock.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import { withDeadline } from '../../linux/deadline.ts';
 import type { ClusterEvent, ClusterStatus, NotificationTrial } from '../api/operator.ts';
+import { Interruptions } from '../explain/planned.ts';
 import { AlertWatch, LOOK_EVERY_MS } from './alert-watch.ts';
 import { type Notification, notificationOf, notificationOfAlerts } from './notification.ts';
 import { Outbox, type Receiver } from './outbox.ts';
@@ -39,6 +40,7 @@ export class Notifier {
   readonly #options: NotifierOptions;
   readonly #outboxes: readonly Outbox[];
   readonly #alerts = new AlertWatch();
+  readonly #interruptions = new Interruptions();
   #startedMs: Millis = 0;
   #incarnation = 0;
   #leads = false;
@@ -131,7 +133,9 @@ export class Notifier {
     const { cluster, node, clock } = this.#options;
     if (event.kind === 'leader') this.#leader(event.leader);
     if (event.kind !== 'history') return;
-    const notification = notificationOf(event.entry, { cluster, from: node });
+    this.#interruptions.follow(event.entry);
+    const isPlanned = this.#interruptions.isPlanned(event.entry.group);
+    const notification = notificationOf(event.entry, { cluster, from: node }, isPlanned);
     if (notification === null) return;
     if (this.#leads) this.#tell(notification);
     else if (clock.now() - this.#startedMs > PAST_MS) this.#remember(notification);

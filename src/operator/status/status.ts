@@ -34,6 +34,7 @@ import { parseCidr } from '../../resources/values.ts';
 import { verdictOf } from '../api/alerts.ts';
 import type { ClusterStatus, GroupStatus, LinkStatus, MemberStatus } from '../api/operator.ts';
 import { reasonText, servedEpochs } from '../explain/entry.ts';
+import { type Interruptions, interruptionsIn } from '../explain/planned.ts';
 import { failoverEstimate, lastTakeovers } from './failover-estimate.ts';
 import { mirrorStatuses, reportsByLeg, type SeenMirrors } from './mirror-status.ts';
 import { servedSinceIn } from './served-since.ts';
@@ -78,6 +79,7 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
     epochs: servedEpochs(state.history),
     takeovers: lastTakeovers(state.history),
     servedSince: servedSinceIn(state.history),
+    interruptions: interruptionsIn(state.history),
     noPulse: driver.pulse.missing(now),
     retries: new Set(
       state.history.flatMap((entry) => (reasonText(entry) === 'retry' ? entry.epoch : [])),
@@ -260,6 +262,7 @@ type GroupFacts = SeenGroups & {
   readonly epochs: ReadonlyMap<Epoch, boolean>;
   readonly takeovers: ReadonlyMap<GroupId, HistoryEntry>;
   readonly servedSince: ReturnType<typeof servedSinceIn>;
+  readonly interruptions: Interruptions;
   readonly noPulse: readonly NodeId[];
   readonly retries: ReadonlySet<Epoch>;
   readonly ownWaits: ReadonlyMap<GroupId, OwnerWait>;
@@ -277,6 +280,22 @@ function isPinned({ members }: NodeContext, { definition, owner }: GroupState): 
   const policy = policyOf(definition);
   if (owner === null || members.all.length < 2 || policy.only.length > 1) return false;
   return members.all.every(({ node }) => allowsNode(policy, node) === (node === owner));
+}
+
+function plannedOf(
+  { interruptions }: GroupFacts,
+  group: GroupState,
+): Pick<GroupStatus, 'isPlanned'> {
+  const { definition, phase, releaseReason, failures, edit, orders = {} } = group;
+  if (phase === 'serving') {
+    const isRestarting = Object.values(orders).some(
+      ({ verb, isDone }) => verb === 'restart' && !isDone,
+    );
+    return { isPlanned: isRestarting || edit?.failure === null };
+  }
+  const isFirstStart = phase === 'unowned' && releaseReason === 'boot' && failures.length === 0;
+  const isPlanned = interruptions.isPlanned(definition.group) ?? (isFirstStart || undefined);
+  return isPlanned === undefined ? {} : { isPlanned };
 }
 
 function estimateOf(
@@ -359,6 +378,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     served,
     servedEpoch: group.servedEpoch,
     ...(servedSince && { servedSince }),
+    ...(!served && plannedOf(facts, group)),
     resources: group.definition.resources.map(({ name: resource, type, parameters }) => ({
       resource,
       type,

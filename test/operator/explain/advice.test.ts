@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { groupsFollowFile, keepingDefinitions } from '../../../src/cli/groups/goals.ts';
 import { renderStatus } from '../../../src/cli/render/status.ts';
 import { terminalOf } from '../../../src/cli/render/terminal.ts';
+import { type SpaceUse, spaceUseText } from '../../../src/lib/space-use.ts';
 import type { Answer, ClusterStatus, GroupStatus } from '../../../src/operator/api/operator.ts';
 import { whyGroup, whyNode } from '../../../src/operator/explain/why.ts';
 import { INQUORATE, QUORATE, withVerdict } from '../server/fake-daemon.ts';
@@ -12,9 +13,7 @@ const withGroup = (change: Partial<GroupStatus>) =>
 
 function statusText(data: ClusterStatus): string {
   const answer = { clusterId: 'lab', data } as Answer<ClusterStatus>;
-  return renderStatus(terminalOf({}, {}), answer)
-    .join(' ')
-    .replace(/\s+/g, ' ');
+  return renderStatus(terminalOf({}, {}), answer).join(' ').replace(/\s+/g, ' ');
 }
 
 describe('without a majority', () => {
@@ -52,5 +51,33 @@ describe('a new definition that fails', () => {
     const failedEdit = { revision: 2, failure, isRolledBack: true };
     expect(told({ failedEdit })).toContain('the edit is rolled back');
     expect([told({ failedEdit }), told(DOWN, [])].join()).not.toContain('--rollback');
+  });
+});
+
+describe('a full disk', () => {
+  const fullOf = (use: SpaceUse) => {
+    const detail = `waits, because data is full: ${spaceUseText(use)}`;
+    const resources = [
+      { resource: 'data', type: 'filesystem', state: 'degraded', code: 'FILESYSTEM_FULL' },
+      { resource: 'db', type: 'postgresql', state: 'preparing', code: null, detail },
+    ];
+    return withGroup({ served: false, why: 'node2 is restarting a resource', resources });
+  };
+
+  it.each<[SpaceUse, string]>([
+    [{ kind: 'slot', percent: 95, slot: 'old_replica' }, 'pg_drop_replication_slot'],
+    [{ kind: 'unarchived', percent: 80 }, 'archive_command'],
+    [{ kind: 'wal', percent: 60 }, 'max_wal_size'],
+    [{ kind: 'binary-log', percent: 70 }, 'PURGE BINARY LOGS'],
+    [{ kind: 'path', percent: 50, path: 'pg_wal.tar' }, 'disk grow ledger'],
+  ])('with %j is named by status, and why has the way out', (use, wayOut) => {
+    const status = fullOf(use);
+    expect(status.verdict.dangers[0]?.text).toBe(
+      `ledger is not served, and data is full (${spaceUseText(use)}): ` +
+        "add or free space on node2, but never delete a server's own files",
+    );
+    const remedies = whyGroup(status, [], 'ledger')?.remedies.join();
+    expect(remedies).toContain(wayOut);
+    expect(remedies).toContain("Never delete a server's own files");
   });
 });

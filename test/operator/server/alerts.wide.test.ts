@@ -13,6 +13,7 @@ import {
   GAP_MS,
   LOOK_EVERY_MS,
   PLANNED_TIMEOUT_MS,
+  SLOW_PLAN_MS,
   STEADY_MS,
   TIMEOUT_MS,
 } from '../../../src/operator/notify/alert-watch.ts';
@@ -166,8 +167,17 @@ describe('patience', () => {
     ]);
   });
 
-  it('a slow move is told only when it takes too long', async () => {
+  it('a slow move is a warning that says it is planned, and ends', async () => {
     const { lines } = await aNotifier();
+    expect(await lines(MOVING, SLOW_PLAN_MS - LOOK_EVERY_MS)).toEqual([]);
+    expect(await lines(MOVING, LOOK_EVERY_MS)).toEqual([
+      expect.stringMatching(/^warning lab: planned: ledger is not served: node2 is starting it/),
+    ]);
+    expect(await lines({}, CLEAR_MS)).toEqual([expect.stringMatching(/ended: .*Now: served$/)]);
+  });
+
+  it('a slow move is critical only when it takes too long', async () => {
+    const { lines } = await aNotifier('critical');
     const told = [
       ...(await lines(ledger({ served: false, phase: 'releasing' }), 50_000)),
       ...(await lines(ledger({ served: false, phase: 'unowned', owner: null }), LOOK_EVERY_MS)),
@@ -237,6 +247,18 @@ describe('an end', () => {
     await show(ledger({ preflight: [] }), TIMEOUT_MS);
     expect(await show(worse, STEADY_MS)).toMatchObject([{ severity: 'critical' }]);
     expect(await show({}, CLEAR_MS)).toMatchObject([{ ended: true }, { ended: true }]);
+  });
+
+  it.each([
+    ['down', DOWN, 'not served: ledger'],
+    ['moving', MOVING, 'not served: ledger (planned)'],
+    ['stalled', ledger({ stalled: 'storage' }), 'ledger waits for its storage on node2'],
+  ])('is no good news while a group is %s', async (_how, trouble, first) => {
+    const { lines } = await aNotifier();
+    await lines({ ...DEAD, ...trouble }, TIMEOUT_MS);
+    expect(await lines(trouble, CLEAR_MS)).toContain(
+      `info lab: ${first}. Only this has ended: redundancy lost: node1 is dead`,
+    );
   });
 
   it('of a warning does not reach a receiver of critical notifications', async () => {

@@ -70,7 +70,9 @@ describe('a notification', () => {
     expect(notification(1_036)).toMatchObject({
       id: 'lab/1036',
       severity: 'warning',
-      text: expect.stringMatching(/^lab: ledger \(epoch 6\): failover: node1 -> node2; silence/),
+      text: expect.stringMatching(
+        /^lab: ledger \(epoch 6\): unplanned outage: failover: node1 -> node2; silence/,
+      ),
     });
   });
 

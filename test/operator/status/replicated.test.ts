@@ -263,7 +263,10 @@ describe('the alerts', () => {
       'data of web is degraded: FILESYSTEM_FILLING',
     ]);
     expect(alertsOf(withDirectory('FILESYSTEM_FULL', DOWN))).toMatchObject([
-      { level: 'critical', text: 'web is not served, and data is full: free space on n1' },
+      {
+        level: 'critical',
+        text: "web is not served, and data is full: add or free space on n1, but never delete a server's own files",
+      },
     ]);
   });
 

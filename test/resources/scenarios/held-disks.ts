@@ -81,6 +81,7 @@ export function heldDiskScenarios(disks: DiskStage): readonly Scenario[] {
     equal(await isFree(device), true);
     equal(onTheDisk(), ORDERS);
     equal(outcome.byForce === true, outcome.detail.includes('SIGKILL'));
+    equal(outcome.hasKilled === true, outcome.detail !== '');
     return outcome.detail;
   };
   return [

@@ -1,5 +1,6 @@
 /** When a file system warns, when it is full, and that its words change seldom. */
-import { expect, it } from 'vitest';
+import { setImmediate } from 'node:timers/promises';
+import { expect, it, vi } from 'vitest';
 import { FilesystemSpace } from '../../../src/resources/storage/filesystem/free-space.ts';
 
 const MIB = 2 ** 20;
@@ -53,4 +54,31 @@ it('counts inodes, unless the file system has no limit on them', () => {
     '190 FILESYSTEM_FILLING: it has reached 90 % of 65536 inodes',
     '190 FILESYSTEM_FULL: less than 150 inodes of 65536 inodes are free',
   ]);
+});
+
+it('names what fills it, and surveys again only after a change', async () => {
+  const space = new FilesystemSpace();
+  const find = vi.fn(async () => ({ kind: 'slot', percent: 95, slot: 'old' }) as const);
+  const detailAt = async (free: number) => {
+    space.judge(figures(100 * GIB, free), find);
+    await setImmediate();
+    return space.judge(figures(100 * GIB, free), find).detail;
+  };
+  expect([await detailAt(50 * GIB), find.mock.calls.length]).toEqual(['', 0]);
+  const filling = 'it has reached 90 % of 100.0 GiB; 95 % is pg_wal, kept by slot old';
+  expect([await detailAt(9 * GIB), await detailAt(8.5 * GIB)]).toEqual([filling, filling]);
+  expect(find).toHaveBeenCalledOnce();
+  expect(await detailAt(10)).toBe('95 % is pg_wal, kept by slot old');
+  find.mockRejectedValueOnce(new Error('du is too slow'));
+  expect(await detailAt(9 * GIB)).toBe('it has reached 90 % of 100.0 GiB');
+});
+
+it('a stop aborts the survey, and no other one begins', async () => {
+  const space = new FilesystemSpace();
+  const find = vi.fn(async (_survey: { readonly signal: AbortSignal }) => null);
+  space.judge(figures(100 * GIB, 9 * GIB), find);
+  space.close();
+  await setImmediate();
+  space.judge(figures(100 * GIB, 10), find);
+  expect(find.mock.calls.map(([{ signal }]) => signal.aborted)).toEqual([true]);
 });

@@ -55,9 +55,31 @@ it('a full disk moves nothing, and a group that fails everywhere backs off until
   await owner.exec(`${PSQL} ${writes.join(' ')}`, LIMIT_MS);
   // PostgreSQL may have survived its PANIC.
   await owner.exec(`kill -QUIT $(head -n 1 ${DIRECTORY}/data/postmaster.pid)`);
-  await told(new RegExp(`is not served, and .* is full: delete files on node${id}`));
+  await told(
+    new RegExp(
+      `is not served, and .* is full \\(\\d+ % is in dump\\): add or free space on node${id}`,
+    ),
+  );
   await owner.ok(`rm ${DIRECTORY}/dump ${DIRECTORY}/dump2`);
   expect(await told(/^served$/)).toMatchObject({ epoch, failures: [] });
+
+  // The forgotten slot keeps most of the disk, so it stands out beside a dump that takes the rest.
+  await owner.ok(`${PSQL} -c "select pg_create_physical_replication_slot('old_replica', true)"`);
+  await owner.ok(
+    `while [ $(df --output=pcent ${DIRECTORY} | tr -dc 0-9) -lt 60 ]; do
+       ${PSQL} -c 'insert into kept values (1)' -c 'select pg_switch_wal()' > /dev/null
+     done
+     ${PSQL} -c checkpoint
+     cd ${DIRECTORY}; set -- $(df -k --output=used,avail . | tail -n 1)
+     fallocate -l $(($2 - ($1 + $2) * 8 / 100))K dump`,
+    LIMIT_MS,
+  );
+  await told(/FILESYSTEM_FILLING: .*; \d+ % is pg_wal, kept by slot old_replica/);
+  expect(await holdfast(`why ${GROUP}`)).toContain('pg_drop_replication_slot');
+  await owner.ok(
+    `rm ${DIRECTORY}/dump; ${PSQL} -c "select pg_drop_replication_slot('old_replica')"`,
+  );
+  await told(/^served$/);
 
   const settings = `${DIRECTORY}/data/postgresql.conf`;
   await owner.ok(

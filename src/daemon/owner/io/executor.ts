@@ -6,6 +6,7 @@
  * until the interrupted action has ended. An agent may ignore the interruption. Its resource then cannot
  * start here until the action ends, and the executor kills the resource once more.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import { isOptionalOnStorage, optionalIn } from '../../../cluster/critical.ts';
 import { faultOfDiskUse } from '../../../cluster/disk-names.ts';
@@ -16,6 +17,7 @@ import { isHeardBy } from '../../../detector/view.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { GroupId, Millis, NodeId } from '../../../lib/ids.ts';
+import { beginningOf } from '../../../lib/shortened.ts';
 import { abortable, withDeadline } from '../../../linux/deadline.ts';
 import type { ActionEnd, ActionVerb } from '../../../owner/run-types.ts';
 import { STOP_WITHIN_MS } from '../../../owner/supervisor.ts';
@@ -264,6 +266,7 @@ export class Executor {
       byForce,
       ...(quietMs !== undefined && { quietMs }),
       ...(attempt.verb === 'suspend' && this.#afterFreeze(attempt)),
+      ...(outcome.hasKilled && { hasKilled: true }),
       ...(outcome.hasRecovered && { hasRecovered: true }),
     };
   }
@@ -401,7 +404,7 @@ export class Executor {
       if (text === told) return;
       told = text;
       // A program's output reaches terminals and heartbeats.
-      const detail = text.replace(/[^!-~]+/g, ' ').slice(0, LONGEST_DETAIL);
+      const detail = beginningOf(text.replace(/[^!-~]+/g, ' '), LONGEST_DETAIL);
       this.#ports.post({
         kind: 'progress',
         group,

@@ -57,6 +57,7 @@ import {
 } from './checks.ts';
 import { FilesystemCopies, rivalsOf } from './copies.ts';
 import { FilesystemSpace } from './free-space.ts';
+import { largestUse } from './largest-use.ts';
 import { filesystemSchema } from './manifest.ts';
 import { endRemnant } from './remnant.ts';
 import { FilesystemStop } from './stop.ts';
@@ -199,6 +200,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     const mounted = this.#mounted.get(directory);
     // A stop kills processes, so it must not touch a mount that this agent did not make.
     if (mounted === undefined) return OK;
+    mounted.space?.close();
     // The device may still be held even if the mount is detached.
     const place = await this.#placeOf(action);
     // Btrfs may show another path of its device by now.
@@ -221,6 +223,7 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     const { directory } = action.parameters;
     void this.#letGo(directory);
     const subject = this.#mounted.get(directory);
+    subject?.space?.close();
     const place = await this.#placeOf(action);
     if (subject !== undefined && mountOn(place, subject) !== null) {
       await this.#undo(place, action);
@@ -265,7 +268,10 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
   async checkFreeSpace(resource: Named): Promise<Outcome> {
     const { space } = this.#mounted.get(String(resource.parameters.directory)) ?? {};
     const place = await this.#placeOf(resource);
-    return space && mountAt(place) !== null ? space.judge(await statfs(place)) : OK;
+    if (space === undefined || mountAt(place) === null) return OK;
+    return space.judge(await statfs(place), (survey) =>
+      largestUse({ ...survey, directory: place }),
+    );
   }
 
   protected onTeardown(action: FilesystemAction): readonly Teardown[] {

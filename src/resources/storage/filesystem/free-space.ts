@@ -8,8 +8,11 @@
  * Reference: statfs(2). The share is that of df(1), which leaves out the blocks that are reserved for root.
  */
 import type { StatsFs } from 'node:fs';
+import { WITHDRAWN } from '../../../lib/clock.ts';
 import { sizeText } from '../../../lib/size.ts';
+import { spaceUseText } from '../../../lib/space-use.ts';
 import { OK, type Outcome } from '../../agent.ts';
+import type { largestUse } from './largest-use.ts';
 
 type Figures = Pick<StatsFs, 'bsize' | 'blocks' | 'bfree' | 'bavail' | 'files' | 'ffree'>;
 
@@ -24,18 +27,69 @@ const FULL = 100;
  */
 const MARGIN = { bytes: 64 * MIB, inodes: 100, share: 0.05, endsAt: 1.5 } as const;
 
+/** A new survey begins when the used space has changed by this share. */
+const SURVEY_AGAIN_AT = 0.02;
+
+/** Finds what fills the file system. Missing: it is not surveyed. */
+type Finder = (
+  survey: Omit<Parameters<typeof largestUse>[0], 'directory'>,
+) => ReturnType<typeof largestUse>;
+
 /** The free space of one mount. */
 export class FilesystemSpace {
   /** The last step of each kind; 0: none. */
   readonly #steps = { bytes: 0, inodes: 0 };
+  readonly #closed = new AbortController();
+  /** The newest survey. Null: there is enough free space. */
+  #survey: { readonly unit: string; readonly used: number; readonly step: number } | null = null;
+  #isSurveying = false;
+  /** What the last survey has found. */
+  #use: string | null = null;
 
-  /** Answers OK, or status 190 with FILESYSTEM_FILLING or FILESYSTEM_FULL and the figures. */
-  judge({ bsize, blocks, bfree, bavail, files, ffree }: Figures): Outcome {
+  /**
+   * Answers OK, or status 190 with FILESYSTEM_FILLING or FILESYSTEM_FULL and the figures. It does not wait for `find`,
+   * so only a later answer names what fills the file system.
+   */
+  judge({ bsize, blocks, bfree, bavail, files, ffree }: Figures, find?: Finder): Outcome {
     const bytes = this.#gauge('bytes', (blocks - bfree + bavail) * bsize, bavail * bsize);
     const inodes = this.#gauge('inodes', files, ffree);
-    const { step, detail } = inodes.step > bytes.step ? inodes : bytes;
-    if (step === 0) return OK;
-    return { status: 190, code: step === FULL ? 'FILESYSTEM_FULL' : 'FILESYSTEM_FILLING', detail };
+    const { step, detail, unit, used } = inodes.step > bytes.step ? inodes : bytes;
+    if (step === 0) {
+      [this.#survey, this.#use] = [null, null];
+      return OK;
+    }
+    if (find !== undefined) this.#surveyIfChanged(find, { unit, used, step });
+    // A heartbeat has no space for both the figures of a full disk and its use.
+    if (step === FULL) return { status: 190, code: 'FILESYSTEM_FULL', detail: this.#use ?? detail };
+    const use = this.#use === null ? '' : `; ${this.#use}`;
+    return { status: 190, code: 'FILESYSTEM_FILLING', detail: `${detail}${use}` };
+  }
+
+  /** Ends a survey, because that would keep the mount busy. */
+  close(): void {
+    this.#closed.abort(WITHDRAWN);
+  }
+
+  #surveyIfChanged(
+    find: Finder,
+    now: { unit: 'bytes' | 'inodes'; used: number; step: number },
+  ): void {
+    const { unit, used, step } = now;
+    const { signal } = this.#closed;
+    const last = this.#survey;
+    const isSame =
+      last?.unit === unit &&
+      last.step === step &&
+      Math.abs(used - last.used) < used * SURVEY_AGAIN_AT;
+    if (isSame || this.#isSurveying || signal.aborted) return;
+    [this.#survey, this.#isSurveying] = [now, true];
+    // The figures alone are a complete answer, so a survey that fails costs nothing.
+    void find({ unit, used, signal })
+      .catch(() => null)
+      .then((use) => {
+        this.#use = use && this.#survey && spaceUseText(use);
+        this.#isSurveying = false;
+      });
   }
 
   /** Btrfs has no limit on inodes, and reports a `size` of 0. */
@@ -56,6 +110,6 @@ export class FilesystemSpace {
       step === FULL
         ? `less than ${text(enough)} of ${text(size)} are free`
         : `it has reached ${step} % of ${text(size)}`;
-    return { step, detail };
+    return { step, detail, unit: kind, used: size - free };
   }
 }

@@ -83,7 +83,12 @@ export class FilesystemStop {
     }
     const scenario = firstOf(removal.killed).join('; ');
     if (arrived !== false) {
-      return { ...OK, detail: scenario, ...(removal.byForce ? { byForce: true } : {}) };
+      return {
+        ...OK,
+        detail: scenario,
+        ...(removal.byForce && { byForce: true }),
+        ...(scenario !== '' && { hasKilled: true }),
+      };
     }
     return failed('WRITES_LOST', [`${device} lacks writes of ${directory}`, scenario].join('; '));
   }
