@@ -27,6 +27,7 @@ import { handLeadershipOver, leave, prepareRestart } from './daemon/leave.ts';
 import { Lifecycle } from './daemon/lifecycle.ts';
 import { ExposureWatch } from './daemon/members/io/exposure-watch.ts';
 import { productionAgents } from './daemon/owner/io/production-agents.ts';
+import { renewVerdicts } from './daemon/questions/fresh-verdicts.ts';
 import { Growths } from './daemon/questions/growths.ts';
 import { inspect } from './daemon/questions/inspect.ts';
 import { checkNextStart } from './daemon/questions/next-start.ts';
@@ -241,6 +242,7 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     async inspect(question) {
       if (question.kind === 'grow') return growths.grow(question);
       if (question.kind === 'rescan') return growths.rescan(question.group);
+      if (question.kind === 'fresh-verdicts') return renewVerdicts(runtime, question);
       if (question.kind === 'next-start') return checkNextStart(runtime, question);
       if (question.kind === 'trial-alert')
         return { ...question, receivers: (await operator.notifier?.trial()) ?? [] };

@@ -56,12 +56,15 @@ export const questionSchema = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('files'),
     group: id,
-    revision: counter,
+    /** It differs if the nodes would not list the same files. */
+    basis: id,
     from: counter.optional(),
     points: list(point, FILES_PER_PAGE).optional(),
   }),
   /** Asks a standby to compare those files now. */
   z.object({ kind: z.literal('compare-files'), group: id }),
+  /** Asks the leader to have all standbys do so. It replies when it has heard their results. */
+  z.object({ kind: z.literal('fresh-verdicts'), groups: list(id) }),
   /** Asks for the export of a leg on this interconnect. The secret is valid for one connection. */
   z.object({
     kind: z.literal('mirror-export'),
@@ -189,6 +192,7 @@ export const replySchema = z.discriminatedUnion('kind', [
     points: list(point, FILES_PER_PAGE),
   }),
   z.object({ kind: z.literal('compare-files'), code: id.nullable() }),
+  z.object({ kind: z.literal('fresh-verdicts') }),
   z.object({ kind: z.literal('failed'), detail: text }),
 ]);
 export type Reply = z.infer<typeof replySchema>;

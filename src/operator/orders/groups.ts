@@ -16,9 +16,8 @@ import { answer, type Operation, stateOf, viewOf } from '../context.ts';
 import { backlogText } from '../explain/backlog-text.ts';
 import { mirrorStatuses, reportsByLeg } from '../status/mirror-status.ts';
 import { apply } from './apply.ts';
-import { compareFilesNow } from './compare-files.ts';
 import { setMode } from './modes.ts';
-import { holdersOfData, type NextStart, whyNoNextStart } from './next-start.ts';
+import { compareFilesNow, holdersOfData, type NextStart, whyNoNextStart } from './next-start.ts';
 import { currentState, forgetFailures, order, refusal } from './order.ts';
 import { refuseResourceRestart } from './unsafe-changes.ts';
 

@@ -7,7 +7,7 @@
 import { servicesOf } from '../../cluster/data-past.ts';
 import type { GroupDefinition } from '../../cluster/definition.ts';
 import { namesOf } from '../../cluster/dependencies.ts';
-import { CONTAINER_LEVEL } from '../../cluster/level.ts';
+import { CONTAINER_LEVEL, FILES_LEVEL } from '../../cluster/level.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
 import { membersInOrder } from '../../cluster/queries.ts';
 import type { GroupState } from '../../cluster/state.ts';
@@ -15,8 +15,9 @@ import { containersOf } from '../../cluster/stranded-data.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
+import { followersOf } from '../../planner/neighbours.ts';
+import { mayHaveLocalFiles } from '../../resources/local-files/listing.ts';
 import { isHeard } from '../context.ts';
-import { compareFilesNow } from './compare-files.ts';
 
 export type NextStart = {
   /** The running services and containers that would stop. Default: all. */
@@ -68,6 +69,16 @@ export async function whyNoNextStart(
   if (replies.some((reply) => reply?.lack === undefined)) return null;
   const alike = others.length === 0 ? '' : `; nor could ${others.join(' or ')}`;
   return `${owner} could not start ${name} again (${lack})${alike}`;
+}
+
+/** The operator may have edited or repaired a local file a moment ago. The groups that would follow count too. */
+export async function compareFilesNow(runtime: Runtime, group: GroupState): Promise<void> {
+  const { replica, raft } = runtime.driver;
+  const groups = [group, ...followersOf(replica.state, group.definition.group)]
+    .filter((tied) => tied.phase === 'serving' && mayHaveLocalFiles(tied, runtime.world.agents))
+    .map(({ definition }) => definition.group);
+  if (groups.length === 0 || raft.leader === null || replica.state.level < FILES_LEVEL) return;
+  await runtime.questions.ask(raft.leader, { kind: 'fresh-verdicts', groups }).catch(() => null);
 }
 
 /**

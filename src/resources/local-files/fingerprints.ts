@@ -10,7 +10,7 @@ import { constants, open, readdir, stat } from '../../linux/files.ts';
 import { type Pinned, pin, readPinned, trustedPath } from '../../linux/host/trusted-path.ts';
 import { isWithin } from '../../linux/mounts.ts';
 import { variablesInText } from '../programs/environment-file.ts';
-import type { Listing } from './listing.ts';
+import { type Listing, OF_PACKAGES } from './listing.ts';
 
 export type Fingerprint = {
   /** As the definition names it, also if that leads through links. */
@@ -30,7 +30,6 @@ const MOST_ENVIRONMENT_BYTES = 65_536;
 const CHUNK_BYTES = 1 << 18;
 /** A reboot empties these, and a resource may fill them as it starts. */
 const VOLATILE = ['/run', '/dev', '/proc', '/sys'];
-const OF_PACKAGES = /^\/(usr\/(?!local\/)|lib|s?bin\/)/;
 
 export type Reading = {
   /** Sorted by path. What is missing, unreadable or no regular file is left out. */

@@ -1,6 +1,8 @@
 /** Names the local files that a group depends on. It reads none of them. */
-import type { GroupDefinition, ResourceDefinition } from '../../cluster/definition.ts';
+import { createHash } from 'node:crypto';
+import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { valuesByNode } from '../../cluster/parameters.ts';
+import type { GroupState } from '../../cluster/state.ts';
 import type { ResourceAgent } from '../agent.ts';
 
 export type Listing = {
@@ -13,35 +15,57 @@ export type Listing = {
 };
 
 /** Marks an entry of `files` as an exception. */
-export const EXCEPT = '!';
+const EXCEPT = '!';
+
+/** A file that belongs to a package, and changes with its upgrades. */
+export const OF_PACKAGES = /^\/(usr\/(?!local\/)|lib|s?bin\/)/;
+/** Each machine makes these for itself: Debian's default key, and the list of trusted authorities. */
+const OF_THE_MACHINE = /^\/etc\/(ssl|pki)\/.*(snakeoil|ca-certificates|ca-bundle|ca-trust)/;
+
+type Group = Pick<GroupState, 'definition' | 'revision' | 'serviceData'>;
+
+/** Two nodes with the same basis list the same files, apart from what their agents find. It has no secret. */
+export function basisOf(group: Group): string {
+  return `${group.revision} ${createHash('sha256').update(readByServices(group).join()).digest('hex')}`;
+}
 
 /** False if no node can have any, so that no node needs to ask. */
 export function mayHaveLocalFiles(
-  definition: GroupDefinition,
+  group: Group,
   agents: ReadonlyMap<string, ResourceAgent>,
 ): boolean {
   return (
-    definition.resources.some(({ type }) => agents.get(type)?.localFiles !== undefined) ||
-    listingOf(definition, [], []).paths.length > 0
+    group.definition.resources.some(({ type }) => agents.get(type)?.localFiles !== undefined) ||
+    listingOf(group, [], []).paths.length > 0
   );
 }
 
 /** `found`: what the agents have added. `moving`: the group's own directories. */
 export function listingOf(
-  { resources }: GroupDefinition,
+  group: Group,
   found: readonly string[],
   moving: readonly string[],
 ): Listing {
+  const { resources } = group.definition;
   const named = resources.flatMap(({ files = [] }) => files);
   const environments = resources.flatMap((resource) => commonValue(resource, 'environment-file'));
   const keys = resources.flatMap((resource) => commonValue(resource, 'key-file'));
   const wanted = named.filter((path) => !path.startsWith(EXCEPT));
   const excepted = named.flatMap((path) => (path.startsWith(EXCEPT) ? path.slice(1) : []));
   return {
-    paths: [...new Set([...environments, ...keys, ...found, ...wanted])],
+    paths: [...new Set([...environments, ...keys, ...readByServices(group), ...found, ...wanted])],
     environments,
     except: [...moving, ...excepted],
   };
+}
+
+/** The local files that the settings of a service name, and that its server does not write: keys, rules, scripts. */
+function readByServices({ serviceData = [] }: Group): readonly string[] {
+  return serviceData
+    .flatMap(({ expected }) => (expected.kind === 'recorded' && expected.record.needs) || [])
+    .filter(({ kind, rights }) => kind === 'file' && rights?.includes('w') === false)
+    .map(({ name }) => name)
+    .filter((path) => !OF_PACKAGES.test(path) && !OF_THE_MACHINE.test(path));
 }
 
 /** A parameter that is written `per-node` names a file that is meant to differ. */

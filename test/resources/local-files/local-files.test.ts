@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import type { ExpectedData } from '../../../src/cluster/service-data.ts';
 import { Blinding } from '../../../src/resources/local-files/blinding.ts';
 import { judgeFiles } from '../../../src/resources/local-files/difference.ts';
 import { Fingerprints } from '../../../src/resources/local-files/fingerprints.ts';
@@ -32,7 +33,30 @@ function aMachine() {
 
 describe('the listing', () => {
   const listing = (...resources: ReturnType<typeof resource>[]) =>
-    listingOf({ group: 'web', preferred: [], resources }, ['/agent'], ['/srv/web']);
+    listingOf(
+      { revision: 1, definition: { group: 'web', preferred: [], resources } },
+      ['/agent'],
+      ['/srv/web'],
+    );
+
+  it("has what a service only reads, but no file of a package and not the machine's default key", () => {
+    const file = (name: string, rights: string) =>
+      ({ kind: 'file', name, rights, of: '' }) as const;
+    const needs = [
+      file('/etc/keys.txt', 'r'),
+      file('/var/log/db.log', 'w'),
+      file('/bin/cp', 'rx'),
+      file('/usr/local/bin/archive', 'rx'),
+      file('/etc/ssl/private/ssl-cert-snakeoil.key', 'r'),
+    ];
+    const expected = { kind: 'recorded', record: { needs } } as unknown as ExpectedData;
+    const serviceData = [{ resource: 'db', type: 'mariadb', expected }];
+    const definition = { group: 'web', preferred: [], resources: [] };
+    expect(listingOf({ revision: 1, definition, serviceData }, [], []).paths).toEqual([
+      '/etc/keys.txt',
+      '/usr/local/bin/archive',
+    ]);
+  });
 
   it('has the environment file, the key, what the agents name, and `files`', () => {
     const app = { ...resource('app', 'application'), parameters: { 'environment-file': '/env' } };

@@ -20,7 +20,7 @@ import {
   judgeUnread,
 } from '../../../resources/local-files/difference.ts';
 import type { Fingerprints, Reading } from '../../../resources/local-files/fingerprints.ts';
-import { listingOf, mayHaveLocalFiles } from '../../../resources/local-files/listing.ts';
+import { basisOf, listingOf, mayHaveLocalFiles } from '../../../resources/local-files/listing.ts';
 import { mountsOf, resourcesBeside } from '../../../resources/prerequisites/survey.ts';
 import type { OfKind } from '../../events.ts';
 import type { Ports } from '../../world.ts';
@@ -58,7 +58,7 @@ type Entry = {
   own: OwnFiles | null;
   reference: Reference | null;
   verdict: Verdict | null;
-  /** The revision and the reference of the last look, and its time. */
+  /** The basis and the reference of the last look, and its time. */
   looked: { readonly subject: string; readonly atMs: Millis } | null;
 };
 
@@ -76,7 +76,7 @@ export class FileComparison {
   look(name: GroupId): void {
     const [group, entry] = this.#find(name);
     if (entry === null) return;
-    const subject = `${group.revision} ${this.#referenceOf(group, entry)}`;
+    const subject = `${basisOf(group)} ${this.#referenceOf(group, entry)}`;
     const now = this.#ports.clock.now();
     const pauseMs = Math.max(LOOK_EVERY_MS, PAUSE_PER_GROUP_MS * this.#entries.size);
     if (entry.looked?.subject === subject && now - entry.looked.atMs < pauseMs) return;
@@ -98,7 +98,7 @@ export class FileComparison {
       return { kind: question.kind, code: this.verdictOn(name).code };
     }
     const [group, entry] = this.#find(name);
-    if (entry === null || group.revision !== question.revision)
+    if (entry === null || basisOf(group) !== question.basis)
       return { kind: 'failed', detail: 'it has another definition of the group' };
     const { from = null, points = [] } = question;
     // All pages belong to the version that the asking node has just been told.
@@ -133,7 +133,7 @@ export class FileComparison {
     if (entry === null || node === null) return;
     const own = await this.#read(group, entry);
     if (entry.verdict?.own !== own.version) entry.verdict = null;
-    const about = { kind: 'files', group: name, revision: group.revision } as const;
+    const about = { kind: 'files', group: name, basis: basisOf(group) } as const;
     const { version, count } = await this.#ports.ask(node, about);
     if (entry.verdict?.theirs === version) return;
     const [here, there]: [ComparedFile[], ComparedFile[]] = [[], []];
@@ -186,7 +186,7 @@ export class FileComparison {
     );
     const find = (name: GroupId) => groupOf(node.replica.state, name)?.definition;
     const beside = resourcesBeside(context.group, context.node, find);
-    return listingOf(group.definition, found.flat(), mountsOf({ ...context, beside }));
+    return listingOf(group, found.flat(), mountsOf({ ...context, beside }));
   }
 
   /** The entry is null if nothing can be compared. A daemon of an older release would not know the questions. */
@@ -195,7 +195,7 @@ export class FileComparison {
     const { state } = node.replica;
     const group = groupOf(state, name);
     const isPossible = fingerprints !== undefined && state.level >= FILES_LEVEL;
-    if (!isPossible || group === null || !mayHaveLocalFiles(group.definition, agents)) {
+    if (!isPossible || group === null || !mayHaveLocalFiles(group, agents)) {
       this.#entries.delete(name);
       return [null, null];
     }
