@@ -351,11 +351,9 @@ export function nodeEmpties(node: string, had: readonly string[]): Goal {
         state: 'failed',
         text: `${name} stays on ${node}: RESTART_UNSAFE: ${unsafeRestart}`,
       };
+    const cause = awaitedCopyOf(group) ?? (withoutUsualCode(why) || lacksText(group));
     if (!pinned)
-      return waits(
-        group,
-        `${name} is still on ${node}: ${awaitedCopyOf(group) ?? (withoutUsualCode(why) || lacksText(group) || 'no node has taken it yet')}`,
-      );
+      return waits(group, `${name} is still on ${node}: ${cause || 'no node has taken it yet'}`);
     return reached(
       name,
       `${name} stays, because it may run only there; \`holdfast stop ${name}\` stops it`,
