@@ -10,6 +10,7 @@ import type { Millis, NodeId } from '../../lib/ids.ts';
 import { plannedText } from '../api/alerts.ts';
 import type { Alert, ClusterStatus, Verdict } from '../api/operator.ts';
 import { entryText, subjectText } from '../explain/entry.ts';
+import { interruptionsIn } from '../explain/planned.ts';
 import { problemText } from '../explain/problem-line.ts';
 import type { AlertReport } from './alert-watch.ts';
 
@@ -63,11 +64,11 @@ const SEVERITY_OF: Partial<Readonly<Record<HistoryEntry['event'], Severity>>> = 
 
 type Sender = { readonly cluster: string; readonly from: NodeId };
 
-/** Returns null for an event that needs no notification. `isPlanned` is about the group's interruption, if known. */
+/** Returns null for an event that needs no notification. `isPlanned` is about the group's interruption. */
 export function notificationOf(
   entry: HistoryEntry,
   { cluster, from }: Sender,
-  isPlanned?: boolean,
+  isPlanned = interruptionsIn([entry]).isPlanned(entry.group),
 ): Notification | null {
   const usual = SEVERITY_OF[entry.event];
   if (usual === undefined) return null;
@@ -91,10 +92,11 @@ export function notificationOf(
 
 /** What the clients experience. Empty if the entry's own text says that, and for the first start. */
 function effectText(entry: HistoryEntry, isPlanned: boolean | undefined): string {
-  const { event, from } = entry;
+  const { event, from, reason } = entry;
   if (event === 'takeover-failed') return isGiveBack(entry) ? '' : 'unplanned outage: ';
-  if (event !== 'assigned' || from === null || isPlanned === undefined) return '';
-  return isPlanned ? 'planned interruption: ' : 'unplanned outage: ';
+  if (event !== 'assigned' || from === null) return '';
+  if (!isPlanned) return 'unplanned outage: ';
+  return reason === 'boot' ? 'planned ' : 'planned interruption: ';
 }
 
 const MOST = { named: 3, listed: 32 };
@@ -146,7 +148,9 @@ function withPresent(
   );
   if (worse === undefined && (isAllServed || !ended))
     return ended ? `ended: ${news}. Now: ${verdict.line}` : `${news}. Now: ${verdict.served}`;
-  const trouble = isAllServed ? worse?.text : plannedText(verdict);
+  // Without a critical alert, only an operator keeps a group down.
+  const down = worse === undefined ? `${verdict.served} (planned)` : plannedText(verdict);
+  const trouble = isAllServed ? worse?.text : down;
   return `${trouble}. ${ended ? 'Only this has ended' : 'Also'}: ${news}`;
 }
 

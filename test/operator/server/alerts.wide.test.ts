@@ -252,6 +252,7 @@ describe('an end', () => {
   it.each([
     ['down', DOWN, 'not served: ledger'],
     ['moving', MOVING, 'not served: ledger (planned)'],
+    ['stopped', ledger({ served: false, mode: 'standby' }), 'not served: ledger (planned)'],
     ['stalled', ledger({ stalled: 'storage' }), 'ledger waits for its storage on node2'],
   ])('is no good news while a group is %s', async (_how, trouble, first) => {
     const { lines } = await aNotifier();

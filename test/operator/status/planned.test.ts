@@ -13,7 +13,7 @@ import { failed } from '../../../src/resources/outcome.ts';
 import { startChecked } from '../../tools/simulation/expect-promises.ts';
 import { ScenarioCluster } from '../../tools/simulation/scenario-cluster.ts';
 
-const START_MS = 1_000;
+const START_MS = 400;
 const BY = { by: 'a test' } as const;
 
 let cluster: ScenarioCluster;
