@@ -23,6 +23,16 @@ export const legReadingSchema = z.object({
 });
 export type LegReading = z.infer<typeof legReadingSchema>;
 
+/** The leg is a standby of this database already, so it follows without a copy. */
+export function needsNoCopy(
+  { holds, identifier, generation }: Omit<LegReading, 'isRunning'>,
+  owner: { readonly identifier: string; readonly lineage: string },
+): boolean {
+  return (
+    holds === 'standby' && identifier === owner.identifier && generation?.lineage === owner.lineage
+  );
+}
+
 /** For messages. Neither a first start nor pg_basebackup can fill a directory that has `lost+found`. */
 export const CONTENT: Readonly<Record<LegReading['holds'], string>> = {
   nothing: 'no database',
@@ -57,7 +67,7 @@ export const invitationSchema = z.object({
   failoverSlots: list(name).optional(),
   /** Their directories, which a full copy replaces. */
   tablespaces: list(text),
-  /** For the progress of a full copy. */
+  /** For the progress of a full copy. Zero if the other leg needs no copy. */
   databaseBytes: counter,
   settings: settingsSchema,
 });

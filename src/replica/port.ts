@@ -57,6 +57,9 @@ export type Following = {
   readonly progress: (progress: CopyProgress) => void;
 };
 
+/** Asks whether the other leg may need a copy of the database with this identifier. Never rejects. */
+export type MayCopy = (identifier: string) => Promise<boolean>;
+
 export type ReplicaPort = {
   /** As of the last `refresh` or step. It does no I/O. */
   look(): Server;
@@ -74,7 +77,7 @@ export type ReplicaPort = {
   measure(): Promise<Space>;
 
   /** Lets one standby log in with this password, and keeps the WAL that it needs. */
-  open(password: string, signal: AbortSignal): Promise<Invitation>;
+  open(password: string, signal: AbortSignal, mayCopy: MayCopy): Promise<Invitation>;
   /** Closes the login, and tells the commits to wait for the connection that this pairing has now. */
   require(pairing: number): Promise<void>;
   /** Resolves when each new commit does wait, with a position behind all commits that have not. */

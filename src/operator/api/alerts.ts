@@ -300,11 +300,15 @@ function isLostStandby({ candidates }: GroupStatus, node: string, code: string |
  * Each takeover is followed by a short copy. So a leg that is catching up counts as planned, and is told only if that
  * takes long. The text has no progress, because each new text is told again.
  */
-function redundancyAlerts({ group, served, mirrors = [] }: GroupStatus): Alert[] {
+function redundancyAlerts({ group, served, mode, upTo, mirrors = [] }: GroupStatus): Alert[] {
   return mirrors.flatMap((mirror) => {
     const legs = unequalLegs(mirror);
     if (legs === null && mirror.isReplicated) return served ? standbyAlerts(group, mirror) : [];
     if (legs === null) return clearTextAlerts(group, mirror);
+    // An operator's stop outdates the standby on purpose, and the next start brings it up to date.
+    const isStopped = !served && (mode === 'standby' || upTo !== undefined);
+    const isWell = [undefined, 'REPLICA_NO_PRIMARY'].includes(mirror.problem?.code);
+    if (mirror.isReplicated && isStopped && isWell) return [];
     const cause = mirror.problem ? causeText(mirror.problem) : catchUpText(mirror);
     const text = `redundancy lost: only ${legs.source.node} has a current leg of ${group}/${mirror.resource}: ${cause}`;
     const marks = isCatchingUp(mirror) && mirror.problem === undefined && { isPlanned: true };

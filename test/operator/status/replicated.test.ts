@@ -126,6 +126,14 @@ describe('status', () => {
     expect(shown).toEqual(bounds.map((bound) => `lag under ${bound}`));
   });
 
+  it('does not call a stop a loss of redundancy, unless a node is dead', () => {
+    expect(textsOf(STOPPED)).toEqual(['web is stopped']);
+    const stopped = { ...DOWN, owner: null, mode: 'standby' } as const;
+    expect(textsOf(statusOf(unowned, { n2: dead() }, stopped))).toContain(
+      `${ONE_COPY}: n2 is dead`,
+    );
+  });
+
   it('lets no reboot of the other node wait for a copy that cannot begin', () => {
     expect(rebootWaitsFor(unowned, STOPPED, 'n2')).toBeNull();
   });

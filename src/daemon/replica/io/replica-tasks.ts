@@ -6,7 +6,7 @@ import { HoldfastError, isProblemCode } from '../../../lib/error.ts';
 import type { Interconnect, Millis } from '../../../lib/ids.ts';
 import { KeyedMutex } from '../../../linux/keyed-mutex.ts';
 import { chooseInterconnect } from '../../../mirror/interconnect-choice.ts';
-import type { Invitation } from '../../../replica/exchange.ts';
+import { type Invitation, needsNoCopy } from '../../../replica/exchange.ts';
 import type { CopyProgress, ReplicaPort } from '../../../replica/port.ts';
 import { faultOfLeg, type Standing } from '../../../replica/situation.ts';
 import type { Task, TaskEnd } from '../../../replica/state.ts';
@@ -100,7 +100,9 @@ export class ReplicaTasks {
       case 'require':
         return await port.require(task.pairing);
       case 'open':
-        this.invitation = await port.open(world.secret(), signal);
+        this.invitation = await port.open(world.secret(), signal, (identifier) =>
+          this.#mayCopy(identifier, standing),
+        );
         return;
       case 'invite':
         return await this.#invite(task.pairing, standing);
@@ -122,6 +124,13 @@ export class ReplicaTasks {
     const over = chooseInterconnect({ heard, preferred, suspect: this.#suspect });
     if (over === null) throw new HoldfastError('MIRROR_BUSY', { detail: `${peer} is not heard` });
     return over;
+  }
+
+  async #mayCopy(identifier: string, { peer, lineage }: Standing): Promise<boolean> {
+    const question = { kind: 'replica-leg', ...this.#parts.name } as const;
+    // The invitation will report a peer that does not answer.
+    const reply = await this.#world.ask(peer, question).catch(() => null);
+    return !reply?.leg || !needsNoCopy(reply.leg, { identifier, lineage });
   }
 
   async #invite(pairing: number, { peer }: Standing): Promise<void> {

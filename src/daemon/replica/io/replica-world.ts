@@ -7,7 +7,7 @@ import type { Ports } from '../../world.ts';
 
 export type ReplicaWorld = Omit<MirrorWorld, 'ask' | 'mirrors' | 'tryEncryption'> &
   Pick<Ports, 'agents' | 'beforeCopy' | 'dataRecords'> & {
-    readonly ask: <Q extends OfKind<Question, 'replica-invite' | 'replica-update'>>(
+    readonly ask: <Q extends OfKind<Question, 'replica-invite' | 'replica-leg' | 'replica-update'>>(
       to: NodeId,
       question: Q,
     ) => Promise<OfKind<Reply, Q['kind']>>;

@@ -35,6 +35,12 @@ const LACKS_LOCALE = 'database locale is incompatible with operating system';
 /** Gives the statement $1 to the command after it, which prints into the file $0. */
 const FEED = 'statement=$1; shift; printf "%s\\n" "$statement" | "$@" > "$0"';
 
+/** How the command line of such a server begins. */
+export const singleUserCommand = ({ run }: Site): readonly string[] => [
+  `${run}+bin/postgres`,
+  '--single',
+];
+
 /**
  * Null if these data cannot be opened in this mode.
  *
@@ -53,14 +59,7 @@ export async function collationsOfStopped(
   if (waitsInRecovery || Number(version) < FIRST_WITH_COLLATION_VERSIONS) return null;
 
   const answer = `${run}/single-user.out`;
-  const server = [
-    `${run}+bin/postgres`,
-    '--single',
-    '-D',
-    directory,
-    ...launchOptions,
-    ...SETTINGS,
-  ];
+  const server = [...singleUserCommand(site), '-D', directory, ...launchOptions, ...SETTINGS];
   const ask = async (database: string, query: string) => {
     // The server prints a value between quotes, without any escapes.
     const statement = `select encode(convert_to((${selectJson(query)})::text, 'UTF8'), 'hex')`;

@@ -89,7 +89,7 @@ const calls = {
   readLeg: port.readLeg.bind(port),
   writeLabel: port.writeLabel.bind(port),
   writeGeneration: port.writeGeneration.bind(port),
-  open: (password: string) => port.open(password, work.signal),
+  open: (password: string, mayCopy = true) => port.open(password, work.signal, async () => mayCopy),
   require: port.require.bind(port),
   confirm: () => port.confirm(work.signal),
   release: port.release.bind(port),

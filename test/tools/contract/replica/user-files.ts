@@ -120,6 +120,7 @@ export function userFileCases(build: Build): void {
     );
     await pair.owner.asRoot('chown $user $data/*.bak; mkdir -m 700 $data/private');
     await expect(pair.join()).rejects.toThrow('cannot read /srv/shop/data/private');
+    expect(await pair.owner.daemon.open('0'.repeat(64), false)).not.toHaveProperty('unreadable');
     await pair.owner.asRoot('rmdir $data/private');
     expect(await pair.join()).toContain(REWOUND);
   });

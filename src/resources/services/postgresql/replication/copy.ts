@@ -8,7 +8,7 @@ import { dirname } from 'node:path';
 import { HoldfastError, hasCode } from '../../../../lib/error.ts';
 import { exposedPart, makeDirectory } from '../../../../linux/host/trusted-path.ts';
 import { isWithin } from '../../../../linux/mounts.ts';
-import { CONTENT, type LegReading } from '../../../../replica/exchange.ts';
+import { CONTENT, type LegReading, needsNoCopy } from '../../../../replica/exchange.ts';
 import type { Following } from '../../../../replica/port.ts';
 import type { ApplicationRun } from '../../../programs/application-run.ts';
 import type { LegPlace } from '../../legs.ts';
@@ -95,12 +95,13 @@ export async function copyData(copy: Copy): Promise<CopyKind> {
 
 /** @throws HoldfastError REPLICA_DIRECTORY_HAS_DATA */
 function kindOfCopy(
-  { holds, generation, identifier }: Omit<LegReading, 'isRunning'>,
+  reading: Omit<LegReading, 'isRunning'>,
   { lineage, invitation, place }: Copy,
 ): CopyKind {
+  const { holds, generation, identifier } = reading;
   const isSameDatabase = identifier === invitation.identifier;
-  if (isSameDatabase && generation?.lineage === lineage)
-    return holds === 'standby' ? 'none' : 'rewind';
+  if (needsNoCopy(reading, { identifier: invitation.identifier, lineage })) return 'none';
+  if (isSameDatabase && generation?.lineage === lineage) return 'rewind';
   // After a major upgrade, the old leg has another identifier.
   if (holds === 'nothing' || holds === 'half-copy' || isSameDatabase || generation !== null)
     return 'full';

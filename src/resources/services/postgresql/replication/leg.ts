@@ -15,7 +15,7 @@ import {
   signalIfRunning,
 } from '../../../../linux/process/process.ts';
 import type { Invitation, Label, LegReading, Update } from '../../../../replica/exchange.ts';
-import type { Following, Sample, Server, Space } from '../../../../replica/port.ts';
+import type { Following, MayCopy, Sample, Server, Space } from '../../../../replica/port.ts';
 import { firstBytes, pidIn } from '../../../programs/application/pid-file.ts';
 import type { ApplicationRun } from '../../../programs/application-run.ts';
 import type { Leg, LegPlace, LegTools } from '../../legs.ts';
@@ -128,10 +128,10 @@ export class PostgresqlLeg implements Leg {
     return await probeDisk(this.#found?.place ?? (await this.#tools.locate(NEVER)));
   }
 
-  async open(password: string, signal: AbortSignal): Promise<Invitation> {
+  async open(password: string, signal: AbortSignal, mayCopy: MayCopy): Promise<Invitation> {
     const place = await this.#tools.locate(signal);
     await this.#readArchiving();
-    const invitation = await this.#primary.open(place, password);
+    const invitation = await this.#primary.open(place, password, mayCopy);
     const { settings, fault } = await this.#settings.read(place);
     if (fault !== null) throw stepFailure(`a standby would not start with the settings: ${fault}`);
     await this.refresh();

@@ -11,6 +11,7 @@ import type { ProcessMark } from '../../../../linux/process/process.ts';
 import type { LegPlace } from '../../legs.ts';
 import type { Site } from '../../port.ts';
 import { WRITE_WHOLE } from '../../setup.ts';
+import { singleUserCommand } from '../single-user.ts';
 import { hasFailoverSlots } from './logical-slots.ts';
 import { SLOT, standbyName } from './names.ts';
 
@@ -44,7 +45,7 @@ const optionOf = (site: Site): string => `--config-file=${fileOf(site)}`;
 /** A server that has ended has no command line. The one that Holdfast runs for a check changes no row. */
 export async function lacksOwnSettings(site: Site, { pid }: ProcessMark): Promise<boolean> {
   const command = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '');
-  const isCheck = command.startsWith(`${site.run}+bin/postgres\0--single\0`);
+  const isCheck = command.startsWith(`${singleUserCommand(site).join('\0')}\0`);
   return command !== '' && !isCheck && !command.split('\0').includes(optionOf(site));
 }
 

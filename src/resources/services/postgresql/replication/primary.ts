@@ -4,7 +4,7 @@ import type { Clock } from '../../../../lib/clock.ts';
 import type { Millis } from '../../../../lib/ids.ts';
 import { isWithin } from '../../../../linux/mounts.ts';
 import type { Invitation } from '../../../../replica/exchange.ts';
-import type { Sample } from '../../../../replica/port.ts';
+import type { MayCopy, Sample } from '../../../../replica/port.ts';
 import type { LegPlace } from '../../legs.ts';
 import { LIMITS } from './control-file.ts';
 import {
@@ -107,11 +107,17 @@ export class Primary {
     return factsSchema.parse(JSON.parse(await this.#session.query(place, FACTS)));
   }
 
-  async open(place: LegPlace, password: string): Promise<Omit<Invitation, 'settings'>> {
+  async open(
+    place: LegPlace,
+    password: string,
+    mayCopy: MayCopy,
+  ): Promise<Omit<Invitation, 'settings'>> {
     const facts = await this.facts(place);
     const { identifier, settings } = facts;
     refuseUnfit(place, facts);
-    const unreadable = await firstUnreadable(place);
+    // The search and the size each visit all files of the database.
+    const isForCopy = await mayCopy(identifier);
+    const unreadable = isForCopy ? await firstUnreadable(place) : '';
     if (settings['ssl'] !== 'on') await turnTlsOn(place);
     await queryApart(place, endSessions('false', END_WITHIN_MS));
     await openLogin(place, password);
@@ -129,7 +135,7 @@ export class Primary {
       limits: Object.fromEntries(Object.keys(LIMITS).map((name) => [name, Number(settings[name])])),
       syncsSlots: syncsSlots(place, facts),
       tablespaces: facts.tablespaces.filter((path) => path.startsWith('/')),
-      databaseBytes: Number(await queryApart(place, size)),
+      databaseBytes: isForCopy ? Number(await queryApart(place, size)) : 0,
     };
   }
 
