@@ -2,14 +2,17 @@
  * The last look at an assignment, which keeps `apart` and the capacities while groups change places. The replicas that
  * yield (`yielding.ts`) stop first, so the group never shares the node with them, not even for a moment.
  */
-import { groupOf } from '../cluster/queries.ts';
+import { groupOf, modeOf } from '../cluster/queries.ts';
 import { hasReadReplica } from '../cluster/read-replica.ts';
 import type { GroupState } from '../cluster/state.ts';
-import type { GroupId } from '../lib/ids.ts';
+import type { GroupId, Millis, NodeId } from '../lib/ids.ts';
 import { type Decision, release, type Wait, waiting } from './decision.ts';
 import { rivalsOf } from './neighbours.ts';
-import type { PlannerInput } from './planner-input.ts';
+import { ageOf, type PlannerInput } from './planner-input.ts';
 import { groupsInTheWay, yieldsTo } from './yielding.ts';
+
+/** Enough for a node to check its eligibility again, and for the first pauses between retries. */
+const RETURN_MS: Millis = 10_000;
 
 /** The assignment must wait, and these other groups are released meanwhile. */
 export type Way = {
@@ -24,6 +27,8 @@ export function makeWay(input: PlannerInput, group: GroupState, decision: Decisi
   const placed = placedMeanwhile(input, group);
   if (placed !== undefined)
     return { wait: waiting('WAITS_FOR_GROUP', `${placed} is being placed`), releases: [] };
+  const returning = waitForReturn(input, group, node);
+  if (returning !== null) return { wait: returning, releases: [] };
   // A replica that is only on its way to the node will be placed anew.
   const running = groupsInTheWay(input.state, group, node).filter(({ owner }) => owner === node);
   if (running.length === 0) return null;
@@ -35,6 +40,19 @@ export function makeWay(input: PlannerInput, group: GroupState, decision: Decisi
       .filter(({ phase }) => phase !== 'releasing')
       .map((replica) => [replica.definition.group, release(replica, null, 'move', by)]),
   };
+}
+
+/** A group that restarts, or tries again, leaves its node for a moment. A replica there would only make that longer. */
+function waitForReturn(input: PlannerInput, replica: GroupState, node: NodeId): Wait | null {
+  const { state, now } = input;
+  for (const rival of rivalsOf(state, replica)) {
+    if (rival.owner !== null || rival.previousOwner !== node) continue;
+    if (modeOf(state, rival) === 'standby' || !yieldsTo(state, replica, rival)) continue;
+    const { group: name } = rival.definition;
+    const untilMs = ageOf(input, name).changedMs + RETURN_MS;
+    if (now < untilMs) return waiting('WAITS_FOR_GROUP', `${name} may return to ${node}`, untilMs);
+  }
+  return null;
 }
 
 /** The state does not show an assignment that is in flight. It may take the very node that this group would get. */

@@ -141,6 +141,30 @@ describe('when only the node of the replica is left', () => {
   });
 });
 
+it('a replica without a node does not take that of a group that restarts, unless the group stays away', () => {
+  const onN1 = { group: 'db', expectedEpoch: 1, node: 'n1' } as const;
+  const state = applyAll(
+    served(db()),
+    { kind: 'define-group', definition: reports(), expectedRevision: 0, by: 'op' },
+    { kind: 'release', group: 'db', expectedEpoch: 1, to: null, reason: 'restart', by: 'op' },
+  );
+  const leader = new Leader(state, {
+    n1: alive({ eligible: ['reports'] }),
+    n2: alive(),
+    n3: alive(),
+  });
+  leader.state = applyAll(state, {
+    kind: 'stopped',
+    ...onN1,
+    clean: true,
+    proof: 'owner',
+    secret: null,
+  });
+  expect(leader.plan()).toContain('reports waits: WAITS_FOR_GROUP for 10000');
+  leader.now += 10_000;
+  expect(leader.plan()).toContain('assign reports@0 to n1: boot, boot');
+});
+
 describe('while the group has another place', () => {
   const state = served({ ...db({ failback: 'now' }), preferred: ['n3'] }, reports());
 

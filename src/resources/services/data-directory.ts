@@ -56,6 +56,8 @@ export type DataOptions = StampOptions & {
   /** From the manifest, for a program that does not sync all that it acknowledges. */
   readonly needsSyncMount: boolean;
   readonly names: ResourceNames;
+  /** Writes a line about this resource into the daemon's log. */
+  readonly log: (line: string) => void;
   /** The committed record now, which may be newer than `expected`. */
   readonly record: () => DataRecord | null;
   readonly commit: (record: DataRecord) => Promise<void>;
@@ -119,7 +121,7 @@ export async function prepareData<T>(
     await setup.asRoot.run(...syncArgv('file-system', ...options.mountPoints.map(onlyDirectory)));
   const own = await ownMark(options, directory.found);
   const record = expected.kind === 'recorded' ? expected.record : null;
-  await addSyncOption(inspection, setup);
+  await addSyncOption(inspection, options);
   await inspection.prepareLaunch?.({ followsLoss: own.loss !== undefined });
   await renewStamp(options, own).catch(async (error: unknown) => {
     if (!(error instanceof HoldfastError)) throw error;
@@ -146,7 +148,7 @@ export async function auditData(
 ): Promise<Outcome> {
   const { site, setup } = options;
   const { own, inspection, storage, verdict, finding } = await judgeNextStart(options, saving);
-  const refusals = await addSyncOption(inspection, setup);
+  const refusals = await addSyncOption(inspection, options);
   if (verdict.kind === 'unsafe') throw verdict.error;
   // A new stamp ends a finding of loss, so that needs proof of a repair.
   const isDue = own.loss === undefined ? await isStampDue(site, setup) : saving.kind === 'safe';
@@ -209,7 +211,7 @@ export async function prepareReload(options: DataOptions, inspection: Inspection
   const storage = await setup.wait(sharedStorage(mountPoints, site.copied));
   const written = placesOf(site, inspection).filter(holdsData);
   const need = { ...inspection, syncMounts: await checkPlaces(written, storage, setup) };
-  requireSyncOption(need, await addSyncOption(need, setup));
+  requireSyncOption(need, await addSyncOption(need, options));
 }
 
 async function judgeNextStart(options: DataOptions, saving: RestartVerdict) {

@@ -43,7 +43,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     const { clock, log = () => {} } = options;
     const applications = new ApplicationAgent(options);
     const installations = new Installations(service, clock);
-    const sites = new Sites({ service, installations });
+    const sites = new Sites({ service, installations, log });
     const fitness = new NodeFitness({ service, clock, installations, sites });
     const legs = new Legs(options, { service, sites, fitness });
     const outside = new OutsideServers(applications, service, clock, (pid) => legs.holds(pid));

@@ -31,17 +31,20 @@ import type { StampOptions } from './stamp.ts';
 type Parts = {
   readonly service: Service;
   readonly installations: Installations;
+  readonly log: (line: string) => void;
 };
 
 export class Sites {
   readonly #service: Service;
   readonly #installations: Installations;
+  readonly #log: Parts['log'];
   /** For each user: the arguments that switch to it, as last looked up. */
   readonly #userPrefixes = new Map<string, readonly string[]>();
 
   constructor(parts: Parts) {
     this.#service = parts.service;
     this.#installations = parts.installations;
+    this.#log = parts.log;
   }
 
   of(action: Resource): Site {
@@ -134,6 +137,7 @@ export class Sites {
       followsPrograms: followsPrograms(action),
       needsSyncMount: MANIFESTS.get(action.type)?.service?.needsSyncMount ?? false,
       names: { service: action.name, storage: storageOf(action) },
+      log: (line) => this.#log(`${action.name} of ${action.group}: ${line}`),
       record: () => recordOf(action),
       commit: (record) => recordsOf(action).commit(action.name, record, action.signal),
       restartFinding: () => recordsOf(action).restartFinding(action.name),

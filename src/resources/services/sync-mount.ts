@@ -28,16 +28,17 @@ type Refusals = ReadonlyMap<string, string>;
 /** Works while the server runs. A failed remount must not prevent a start, so `requireSyncOption` reports it. */
 export async function addSyncOption(
   { syncMounts, unsyncedSetting }: SyncNeed,
-  setup: Setup,
+  { setup, log }: { readonly setup: Setup; readonly log: (line: string) => void },
 ): Promise<Refusals> {
   const refusals = new Map<string, string>();
   for (const { type, superOptions, directory } of syncMounts) {
     if (!REMOUNTABLE.includes(type) || superOptions.includes('sync')) continue;
     try {
       await setup.asRoot.run('mount', '--options-source=mtab', '-o', 'remount,sync', directory);
-      // The option affects all users of the file system, so the service's output records the change.
-      const notice = `holdfast: remounted ${directory} with the option sync, which ${unsyncedSetting ?? 'this service'} needs`;
-      await setup.asRoot.run('echo', notice);
+      // The option affects all users of the file system, so it is logged. Only a start has an output.
+      const notice = `remounted ${directory} with the option sync, which ${unsyncedSetting ?? 'this service'} needs`;
+      log(notice);
+      if (setup.isOfStart) await setup.asRoot.run('echo', `holdfast: ${notice}`);
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
       refusals.set(directory, String(error.context['detail'] ?? error.message));

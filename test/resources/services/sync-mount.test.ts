@@ -7,6 +7,6 @@ it('the warning says why the remount has failed', async () => {
   const setup = new Setup(async () => 'mount: permission denied', new AbortController().signal);
   const mount = { type: 'ext4', superOptions: ['rw'], directory: '/no/such/mount' };
   const need = { syncMounts: [mount] } as unknown as Parameters<typeof addSyncOption>[0];
-  const refusals = await addSyncOption(need, setup);
+  const refusals = await addSyncOption(need, { setup, log: () => {} });
   expect(() => requireSyncOption(need, refusals)).toThrow(/remount has failed: mount: permission/);
 });
