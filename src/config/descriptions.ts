@@ -79,7 +79,7 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   after: 'Ordering: the group starts after these groups, and stops before them.',
   uses: 'How much of the capacity of a node the group needs, such as {memory: 4}.',
   priority:
-    'Groups with a higher priority are placed first when capacity is short. Only a read replica is ever stopped for one.',
+    'Groups with a higher priority are placed first when capacity is short. Only a read replica stops for them.',
   budgets: 'Time limits for each phase and the total. `holdfast group drill` checks them.',
   'resources.type': 'The kind of resource. It decides which parameters exist.',
   'resources.name': 'Commands, messages and other keys refer to this name. Default: the type.',

@@ -1,8 +1,8 @@
 /**
  * Keeps the mount option `sync` below an nginx that has it already.
  *
- * Releases up to 0.3.0 added the option for every nginx, so the files of those groups do not name it. Without this rule,
- * applying an unchanged file would restart the group, and leave the uploads on XFS unprotected. `async` removes it.
+ * Releases up to 0.3.0 added the option for every nginx, so the files of those groups do not name it. Without this
+ * rule, an unchanged file would restart the group, and leave the uploads on XFS unprotected. `async` removes it.
  */
 import type { GroupDefinition, ResourceDefinition } from '../cluster/definition.ts';
 import { withNeeds } from '../cluster/dependencies.ts';
@@ -10,7 +10,7 @@ import { MANIFESTS } from '../resources/manifests.ts';
 import { mountOptionsOf, mountsAround, withSyncOption } from './service-place.ts';
 
 /** `committed` is undefined for a new group. */
-export function withKeptSync(
+export function withKeptSyncOption(
   wanted: GroupDefinition,
   committed: GroupDefinition | undefined,
 ): GroupDefinition {

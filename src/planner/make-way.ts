@@ -20,11 +20,22 @@ export type Way = {
   readonly releases: readonly (readonly [GroupId, Decision])[];
 };
 
+/** The groups that this plan has not reached yet, and what it would decide for one of them now. */
+type Later = {
+  readonly names: () => readonly GroupId[];
+  readonly plan: (group: GroupState) => Decision;
+};
+
 /** Null: nothing is in the way of the decision. */
-export function makeWay(input: PlannerInput, group: GroupState, decision: Decision): Way | null {
-  if (decision.kind !== 'propose' || decision.command.kind !== 'assign') return null;
-  const { node } = decision.command;
-  const placed = placedMeanwhile(input, group);
+export function makeWay(
+  input: PlannerInput,
+  group: GroupState,
+  decision: Decision,
+  later: Later,
+): Way | null {
+  const node = nodeOf(decision);
+  if (node === null) return null;
+  const placed = placedMeanwhile(input, group) ?? placedLater(input, group, node, later);
   if (placed !== undefined)
     return { wait: waiting('WAITS_FOR_GROUP', `${placed} is being placed`), releases: [] };
   const returning = waitForReturn(input, group, node);
@@ -53,6 +64,26 @@ function waitForReturn(input: PlannerInput, replica: GroupState, node: NodeId): 
     if (now < untilMs) return waiting('WAITS_FOR_GROUP', `${name} may return to ${node}`, untilMs);
   }
   return null;
+}
+
+/** A replica is placed early if another group needs it. It must not take back the node that it has just left. */
+function placedLater(
+  { state }: PlannerInput,
+  replica: GroupState,
+  node: NodeId,
+  later: Later,
+): GroupId | undefined {
+  if (!hasReadReplica(replica.definition)) return undefined;
+  return later.names().find((name) => {
+    const group = groupOf(state, name);
+    return group !== null && yieldsTo(state, replica, group) && nodeOf(later.plan(group)) === node;
+  });
+}
+
+function nodeOf(decision: Decision): NodeId | null {
+  return decision.kind === 'propose' && decision.command.kind === 'assign'
+    ? decision.command.node
+    : null;
 }
 
 /** The state does not show an assignment that is in flight. It may take the very node that this group would get. */

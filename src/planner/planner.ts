@@ -67,12 +67,16 @@ export function plan(input: PlannerInput): PlannerOutput {
   const released = new Set<GroupId>();
   const pace = new Pace(input);
   const groups = groupsInFocus(input);
-  for (const name of placingOrder(groups)) {
+  const order = placingOrder(groups);
+  for (const [at, name] of order.entries()) {
     const group = groupOf(current.state, name);
     // The ages do not know yet that a replica makes way, so its stop would seem overdue.
     if (group === null || released.has(name)) continue;
     const planned = planGroup(current, group, bootstrapping);
-    const way = makeWay(current, group, planned);
+    const way = makeWay(current, group, planned, {
+      names: () => order.slice(at + 1),
+      plan: (later) => planGroup(current, later, bootstrapping),
+    });
     for (const [replica, release] of way?.releases ?? []) {
       if (release.kind === 'propose') attempt(release);
       released.add(replica);

@@ -1,6 +1,6 @@
 /**
- * A read replica never keeps a more important group down. If only replicas keep such a group off a node, through `apart`
- * or through the node's capacity, that node is eligible all the same, and the replicas *yield* (`make-way.ts`).
+ * A read replica never keeps a more important group down. If only replicas keep such a group off a node, through
+ * `apart` or its capacity, that node is eligible all the same, and the replicas *yield* (`make-way.ts`).
  *
  * No other group is ever stopped for its priority, because only a replica has declared that it is a copy.
  */

@@ -1,7 +1,7 @@
 /** What a file may leave out, and what follows from the order of its list. */
 import { describe, expect, it } from 'vitest';
 import { checkGroupsFile } from '../../src/config/groups-file.ts';
-import { withKeptSync } from '../../src/config/kept-sync.ts';
+import { withKeptSyncOption } from '../../src/config/kept-sync.ts';
 import { writtenGroup } from '../../src/config/written.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 
@@ -110,7 +110,7 @@ describe('nginx, whose settings decide about `sync`', () => {
 
   it('keeps the option that an earlier release has added', () => {
     const committed = groupWith(['noatime', 'sync'], web);
-    expect(withKeptSync(groupWith(['noatime'], web), committed)).toEqual(committed);
+    expect(withKeptSyncOption(groupWith(['noatime'], web), committed)).toEqual(committed);
   });
 
   it.each([
@@ -118,7 +118,7 @@ describe('nginx, whose settings decide about `sync`', () => {
     ['when nginx leaves', groupWith([], database), groupWith(['sync'], database, web)],
     ['if nginx has never had it', groupWith([], web), groupWith(['sync'], database)],
   ])('loses the option %s', (_, wanted, committed) => {
-    expect(withKeptSync(wanted, committed)).toEqual(wanted);
+    expect(withKeptSyncOption(wanted, committed)).toEqual(wanted);
   });
 });
 

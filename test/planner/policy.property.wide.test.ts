@@ -189,7 +189,7 @@ function worldOf(
   replicas: readonly Name[] = [],
 ): World {
   const { web: _, ...groups } = founded.groups;
-  const empty = { ...founded, groups, ...(replicas.length > 0 && { level: READ_REPLICA_LEVEL }) };
+  const empty = { ...founded, groups, level: READ_REPLICA_LEVEL };
   const capacities = NODES.map(
     (node): Command => ({ kind: 'set-capacity', node, capacity: { memory: 12 }, by: 'op' }),
   );

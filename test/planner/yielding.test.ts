@@ -105,6 +105,13 @@ describe('when only the node of the replica is left', () => {
     expect(predicted(state, ...ONLY_N3).whats).toEqual([]);
   });
 
+  it('a replica does not take its node back for a group that runs with it', () => {
+    const state = served(db(), reports(), groupOf('charts', { with: ['reports'] }));
+    const { whats, owners } = predicted(state, ...ONLY_N3);
+    expect(owners).toMatchObject({ db: 'n3', reports: null });
+    expect(whats).toHaveLength(2);
+  });
+
   it('a replica in maintenance stays', () => {
     const state = applyAll(
       served(db(), reports()),

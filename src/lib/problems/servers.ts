@@ -94,7 +94,7 @@ export const SERVERS = {
     cause:
       'a server with `role: read-replica` has left its recovery, and no longer follows its primary',
     remedy:
-      'if that was meant, remove `role` and apply the file; otherwise save its new rows and copy it again, see docs/read-replica.md',
+      'if that was meant, remove `role`; otherwise save its new rows and copy it again; see docs/read-replica.md',
   },
   SERVICE_SHADOWED: {
     cause:

@@ -3,7 +3,7 @@ import { formerDefinitions } from '../../cluster/edit.ts';
 import { groupOf, revisionsOf } from '../../cluster/queries.ts';
 import { volumeOf } from '../../cluster/volume-queries.ts';
 import { type Change, changesFor } from '../../cluster/wanted/wanted.ts';
-import { withKeptSync } from '../../config/kept-sync.ts';
+import { withKeptSyncOption } from '../../config/kept-sync.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { GroupId } from '../../lib/ids.ts';
@@ -25,7 +25,7 @@ const COMMITTED_AT_ONCE = 256;
 
 export const apply: Operation<'apply'> = (context, request, by) => {
   const groups = request.groups.map((wanted) =>
-    withKeptSync(wanted, groupOf(stateOf(context.runtime), wanted.group)?.definition),
+    withKeptSyncOption(wanted, groupOf(stateOf(context.runtime), wanted.group)?.definition),
   );
   return applyExactly(context, { ...request, groups }, by);
 };

@@ -325,7 +325,7 @@ export type Service = {
    * Tells without a program whether the starting server with this process id admits clients. Null: only `probe` can.
    */
   readiness?(site: Site, pid: number): Promise<Outcome | null>;
-  /** For a server that can be a read replica. Each monitor of one calls it. `output` reads the end of what it has printed. */
+  /** Each monitor of a read replica calls it. `output` reads the end of what the server has printed. */
   readStream?(site: Site, setup: Setup, output: () => Promise<string>): Promise<Stream>;
   /** For a server that can run on a `replicated` resource. */
   openLeg?(tools: LegTools): Leg;

@@ -50,8 +50,8 @@ it.each(['off', 'on'])(
   'a broken stream has its cause, with logging_collector %s',
   async (collector) => {
     const { primary, replica, onPrimary, health, streams } = await copied(ROLE);
-    await replica.shell(`printf '%s\\n' logging_collector=${collector} hot_standby=off wal_retrieve_retry_interval=300 \\
-    "synchronous_standby_names='*'" >> $data/postgresql.conf`);
+    await replica.shell(`printf '%s\\n' logging_collector=${collector} hot_standby=off \\
+    wal_retrieve_retry_interval=300 "synchronous_standby_names='*'" >> $data/postgresql.conf`);
     expect(await replica.act('start')).toMatchObject(WELL);
     await streams();
     const password = (text: string) => onPrimary(`alter user reports password '${text}'`);

@@ -121,7 +121,7 @@ export const service: Service = {
     // Such a start would make the copy a second primary, for good.
     if (site.isReadReplica && !(await has('standby.signal')) && !(await has('recovery.conf'))) {
       throw unsuitable(
-        `${directory} has no standby.signal, so it is no read replica; copy it with pg_basebackup -R, or remove \`role\``,
+        `${directory} has no standby.signal; copy a read replica with pg_basebackup -R, or remove \`role\``,
       );
     }
     // With this file, PostgreSQL makes a copy of a running server consistent.

@@ -4,13 +4,12 @@ import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { NGINX, POSTGRESQL } from '../../sandbox/needs.ts';
-import { blockUnder } from '../first-hour/manual.ts';
+import { blockUnder, commandsUnder } from '../first-hour/manual.ts';
 import { floatingAddress } from '../lab-config.ts';
 import { follow, loseOwner, SOON, serveDatabase, sqlOn } from './runbook.ts';
 import { Stage } from './stage.ts';
 
 const HEADING = 'Add a read replica';
-const COPY = `su - postgres -c "pg_basebackup -d 'host=${floatingAddress(0)} user=reports password=example' -c fast -R -S reports -D /srv/reports/data"`;
 
 let stage: Stage;
 
@@ -57,12 +56,13 @@ it('a broken stream is a warning with its cause, and restarts nothing', async ()
 });
 
 it('a promoted replica is reported, and can be copied again', async () => {
+  const copy = commandsUnder(HEADING).find(({ text }) => text.includes('pg_basebackup'))?.text;
   await onReplica('select pg_promote()');
   await expect.poll(check, SOON).toContain('SERVICE_REPLICA_PROMOTED');
   await stage.ok(
     3,
     `set -e; holdfast maintenance --group reports --up-to filesystem
-    find /srv/reports/data -mindepth 1 -delete; ${COPY}
+    find /srv/reports/data -mindepth 1 -delete; ${copy?.replace(' -C', '')}
     holdfast data accept reports --yes; holdfast start reports`,
   );
   await expect.poll(check, SOON).toContain('HOLDFAST OK');
