@@ -49,7 +49,9 @@ it('a broken stream is a warning with its cause, and restarts nothing', async ()
   await sqlOn(stage, "alter user reports password 'other'");
   await sqlOn(stage, 'select pg_terminate_backend(pid) from pg_stat_replication');
   await expect.poll(check, SOON).toMatch(/WARNING.*SERVICE_REPLICA_BEHIND.*password/s);
-  expect(await stage.ok(2, 'holdfast why reports')).toMatch(/password.*read-replica\.md/s);
+  await expect
+    .poll(() => stage.ok(2, 'holdfast why reports'), SOON)
+    .toMatch(/password.*catches\s+up/s);
   await sqlOn(stage, "alter user reports password 'example'");
   await expect.poll(check, SOON).toContain('HOLDFAST OK');
   expect(await started()).toBe(before);
