@@ -65,7 +65,7 @@ it('a promoted replica is reported, and can be copied again', async () => {
     3,
     `set -e; holdfast maintenance --group reports --up-to filesystem
     find /srv/reports/data -mindepth 1 -delete; ${copy?.replace(' -C', '')}
-    holdfast data accept reports --yes; holdfast start reports`,
+    holdfast data accept reports; holdfast start reports`,
   );
   await expect.poll(check, SOON).toContain('HOLDFAST OK');
 });
