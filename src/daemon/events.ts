@@ -75,6 +75,8 @@ export type OwnershipEvent = Ownership &
         readonly lastedMs?: Millis;
         /** Its probe has failed, but not often enough yet. */
         readonly isSuspect?: true;
+        /** As `Outcome.pendingRestart`. */
+        readonly pendingRestart?: string;
       }
     /** How long the application would recover if it crashed now. Null: that is no longer known. */
     | {

@@ -172,6 +172,8 @@ export type Outcome = {
   readonly hasRecovered?: true;
   /** `monitor` only: how long the application would recover if it crashed now. Missing: unknown. */
   readonly recoveryMs?: Millis;
+  /** `monitor` only: names the changed settings that the running program lacks. That is no complaint. */
+  readonly pendingRestart?: string;
   /** `stop` only: it is down, but a process was killed, and its data may be half-written. */
   readonly byForce?: boolean;
   /** `stop` only: it has killed processes that are no part of the resource. `detail` names them. */

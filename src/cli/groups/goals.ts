@@ -434,7 +434,10 @@ function settles(status: ClusterStatus, group: GroupStatus): Progress {
     return waits(group, `${name} is stopping on ${owner}${isUsual ? '' : `: ${why}`}`);
   }
   if (isUp(group) && !pending)
-    return reached(name, `${name} is ${upTo ? `up to ${upTo.resource}` : 'served'} on ${owner}`);
+    return reached(
+      name,
+      `${name} is ${upTo ? `up to ${upTo.resource}` : 'served'} on ${owner}${lockoutsOf(group)}`,
+    );
   const home = status.members.find(({ node }) => node === owner);
   if (upTo === undefined && [status.mode, group.mode, home?.mode].includes('maintenance'))
     return reached(name, `${name} stays as it is until the maintenance ends`);
@@ -449,6 +452,16 @@ function settles(status: ClusterStatus, group: GroupStatus): Progress {
   if (problem !== null && owner === null) return waits(group, problem.text);
   const news = withoutUsualCode(why) || `${owner} is about to stop it`;
   return waits(group, `${name}: ${news}${step}`);
+}
+
+function lockoutsOf({ resources }: GroupStatus): string {
+  return resources
+    .filter(({ code }) => code === 'SERVICE_LOCKED_OUT')
+    .map(({ resource, code, detail }) => {
+      const cause = [code, detail].filter(Boolean).join(': ');
+      return `\n    warning: no other machine can get into ${resource}: ${cause}`;
+    })
+    .join('');
 }
 
 /** No node is eligible, but only because none has checked the new definition yet. */

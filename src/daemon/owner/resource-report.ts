@@ -31,6 +31,8 @@ const STATES = [
 /** With these limits, the reports of a hundred groups fit into one heartbeat. */
 const MAX = { states: 128, codes: 2, codeLength: 40 };
 export const LONGEST_DETAIL = 80;
+/** Its resource stays `started`, so it raises no alert. */
+const PENDING = 'SERVICE_RESTART_PENDING';
 const CONTAINER_WARNING = /^\S+: CONTAINER_VOLUME_UNMAPPED (.*)/;
 const WARNING =
   /^\S+: (?:FILESYSTEM_(?:FILLING|FULL|HIDDEN)|APPLICATION_DEGRADED|PROBE_\w+|SERVICE_\w+|PATH_NOT_TRUSTED) (.*)/;
@@ -38,7 +40,10 @@ const WARNING =
 type Definitions = readonly ResourceDefinition[];
 type Condition = { readonly state: string; readonly code: string | null; readonly detail?: string };
 /** `warning` says how full a file system is, or why an application is degraded. */
-type Reported = Condition & { readonly warning?: string | undefined };
+type Reported = Condition & {
+  readonly warning?: string | undefined;
+  readonly pendingRestart?: string | undefined;
+};
 
 export type ResourceReport = Pick<LocalGroup, 'resources' | 'stalled' | 'recoveryMs'>;
 
@@ -48,6 +53,7 @@ export type Health = {
   readonly detail?: string;
   readonly isStalled?: true;
   readonly isSuspect?: true;
+  readonly pendingRestart?: string;
 };
 
 /** Keeps what the monitors and the starts of one run have shown, and makes the report from it. */
@@ -134,14 +140,15 @@ export function reportOn(
       const text = resource.failure.detail.replace(/[^ -~]+/g, ' ');
       return { state: 'failed', code: resource.failure.code, warning: text || undefined };
     }
-    const { code = null, detail = '' } = health.get(resource.name) ?? {};
+    const { code = null, detail = '', pendingRestart } = health.get(resource.name) ?? {};
     const warning = (WARNING.exec(detail) ?? CONTAINER_WARNING.exec(detail))?.[1]?.replace(
       /[^ -~]/g,
       '?',
     );
     if (code !== null) return { state: 'degraded', code, warning };
     const tookMs = neededMs.get(resource.name);
-    if (tookMs === undefined || resource.state !== 'started') return resource;
+    if (resource.state !== 'started') return resource;
+    if (tookMs === undefined) return { ...resource, pendingRestart };
     return { state: 'degraded', code: 'START_TIMEOUT_SHORT', detail: timeThatSuffices(tookMs) };
   });
   const stalled = stalledAmong(resources, health);
@@ -185,8 +192,20 @@ function isSlowTakeover({ type, state, detail }: RunResource): boolean {
 
 /** `resources` are in the order of the group's definition. */
 export function packResources(resources: readonly Reported[]): Pick<LocalGroup, 'resources'> {
-  if (resources.every(({ state }) => state === 'started')) return {};
   const states = resources.slice(0, MAX.states).map(({ state }) => STATES.indexOf(state));
+  const pending = resources.flatMap(({ pendingRestart }, at) =>
+    pendingRestart === undefined ? [] : [{ at, code: PENDING }],
+  );
+  if (resources.every(({ state }) => state === 'started')) {
+    if (pending.length === 0) return {};
+    // With one pending restart, there is space for the names of its settings.
+    const [only] = pending.length === 1 ? pending : [];
+    const detail = resources[only?.at ?? -1]?.pendingRestart?.replace(/[^ -~]/g, '?');
+    const note = only &&
+      detail && { note: { at: only.at, detail: beginningOf(detail, LONGEST_DETAIL) } };
+    const hasSpace = states.length <= MAX.states / 2;
+    return { resources: { states, codes: pending.slice(0, MAX.codes), ...(hasSpace && note) } };
+  }
   const codes = resources.flatMap(({ state, code }, at) =>
     code === null || state === 'started' ? [] : [{ at, code: code.slice(0, MAX.codeLength) }],
   );
@@ -197,7 +216,8 @@ export function packResources(resources: readonly Reported[]): Pick<LocalGroup, 
     const text = detail ?? (isAlone ? warning : undefined);
     return text === undefined ? [] : { at, detail: beginningOf(text, LONGEST_DETAIL) };
   });
-  if (note === undefined) return { resources: { states, codes: codes.slice(0, MAX.codes) } };
+  if (note === undefined)
+    return { resources: { states, codes: [...codes, ...pending].slice(0, MAX.codes) } };
   // The note takes its space from the other fields.
   return { resources: { states: states.slice(0, MAX.states / 2), codes: codes.slice(0, 1), note } };
 }

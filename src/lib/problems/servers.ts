@@ -42,6 +42,15 @@ export const SERVERS = {
       "require a login, or name that address in the service's own settings; see docs/service-data.md",
     lasts: true,
   },
+  SERVICE_LOCKED_OUT: {
+    cause: 'the service runs, but its settings admit no client from another machine',
+    remedy: 'change the setting that the message names; see docs/service-data.md',
+  },
+  SERVICE_RESTART_PENDING: {
+    cause: "the service's settings have changed, and the running server still uses the old ones",
+    remedy:
+      'run `holdfast reload GROUP RESOURCE` or `holdfast restart GROUP RESOURCE`; a failover applies them too',
+  },
   RESTART_UNSAFE: {
     cause:
       'the group still runs, but would stay down or lose data after a stop, so it does not move',

@@ -11,6 +11,8 @@ export type Greeting = {
   readonly farewell?: string;
   /** Connects from 127.0.0.1 or ::1, for which a server asks no name server. */
   readonly fromLoopback?: boolean;
+  /** Connects from the address of the endpoint. */
+  readonly fromItself?: boolean;
 };
 
 export type FirstAnswer =
@@ -25,11 +27,12 @@ export type FirstAnswer =
 /** @throws the signal's reason when it aborts. */
 export async function firstAnswer(
   endpoint: Endpoint,
-  { request = '', farewell = '', fromLoopback }: Greeting,
+  { request = '', farewell = '', fromLoopback, fromItself }: Greeting,
   { clock, timeoutMs, signal: outer }: Bound,
 ): Promise<FirstAnswer> {
-  const localAddress = isIPv6(endpoint.host) ? '::1' : '127.0.0.1';
-  const socket = connect({ ...endpoint, ...(fromLoopback && { localAddress }) });
+  const loopback = isIPv6(endpoint.host) ? '::1' : '127.0.0.1';
+  const localAddress = fromItself ? endpoint.host : fromLoopback && loopback;
+  const socket = connect({ ...endpoint, ...(localAddress && { localAddress }) });
   const { promise: answer, resolve } = Promise.withResolvers<FirstAnswer>();
   socket.once('connect', () => socket.write(request));
   socket.once('data', (bytes) => {

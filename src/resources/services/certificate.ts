@@ -8,7 +8,9 @@
  * clients keep copies of the certificate.
  */
 import { randomUUID } from 'node:crypto';
+import { isAbsolute, resolve } from 'node:path';
 import { HoldfastError } from '../../lib/error.ts';
+import { isWithin } from '../../linux/mounts.ts';
 import { isInstalled } from '../../linux/process/run.ts';
 import type { Site } from './port.ts';
 import type { Setup } from './setup.ts';
@@ -29,15 +31,22 @@ openssl req -new -config settings -key ../${KEY} -out request
 openssl ca -batch -notext -config settings -selfsign -keyfile ../${KEY} -in request -out ../${CERTIFICATE}
 cd ..; rm -r new-key`;
 
-/** Prints why the server in $0 cannot use its two files, or nothing. No part of the key is printed. */
-const FIND_FAULT = `cd "$0" || exit
-for file in ${KEY} ${CERTIFICATE}; do
-  [ -f $file ] && [ -r $file ] || { echo "$0/$file is missing, or $(id -un) cannot read it"; exit; }
+/** Prints why the server cannot use the key $0 and the certificate $1, or nothing. No part of the key is printed. */
+const FIND_FAULT = `for file in "$0" "$1"; do
+  [ -f "$file" ] && [ -r "$file" ] || { echo "$file is missing, or $(id -un) cannot read it"; exit; }
 done
-public=$(openssl pkey -in ${KEY} -passin pass: -pubout) &&
-  certified=$(openssl x509 -in ${CERTIFICATE} -noout -pubkey) &&
-  [ "$public" != "$certified" ] && echo "$0/${KEY} is not the key of ${CERTIFICATE}"
+public=$(openssl pkey -in "$0" -passin pass: -pubout) &&
+  certified=$(openssl x509 -in "$1" -noout -pubkey) &&
+  [ "$public" != "$certified" ] && echo "$0 is not the key of $(basename "$1")"
 exit 0`;
+
+/** As the settings name them. A relative path begins in the service's directory. */
+export type KeyFiles = { readonly key: string; readonly certificate: string };
+
+/** Both lie in the service's directory, so the next start uses them on any node. */
+export function moveWithData({ key, certificate }: KeyFiles, { directory }: Site): boolean {
+  return [key, certificate].every((file) => !isAbsolute(file) || isWithin(file, directory));
+}
 
 /**
  * Writes both files into the draft of new data, which `data-directory.ts` syncs and renames as a whole.
@@ -55,8 +64,13 @@ export async function createCertificate(draft: string, site: Site, setup: Setup)
  * replacing them would only show in the next failover. What `openssl` cannot read, such as a key with a passphrase,
  * counts as right.
  */
-export async function findKeyFault({ directory }: Site, setup: Setup): Promise<string | null> {
-  return (await setup.output('sh', '-c', FIND_FAULT, directory)) || null;
+export async function findKeyFault(
+  { directory }: Site,
+  setup: Setup,
+  { key, certificate }: KeyFiles = { key: KEY, certificate: CERTIFICATE },
+): Promise<string | null> {
+  const paths = [key, certificate].map((file) => resolve(directory, file));
+  return (await setup.output('sh', '-c', FIND_FAULT, ...paths)) || null;
 }
 
 /**

@@ -15,6 +15,7 @@ import type { Mount } from '../../linux/mounts.ts';
 import { syncArgv } from '../../linux/process/portable-commands.ts';
 import type { Outcome } from '../agent.ts';
 import { outcomeOf, outcomeOfError } from '../outcome.ts';
+import { faultOfChanges, recordStart } from './changed-settings.ts';
 import type { FoundData } from './decide.ts';
 import { localOwners } from './file-owners.ts';
 import { MARKER, type Mark, mark, readMark } from './identity.ts';
@@ -22,6 +23,7 @@ import { recordedAccounts, writtenBy } from './installation.ts';
 import { discardForeignDirectories } from './local-directories.ts';
 import { checkSaving, type ResourceNames, recordLoss, refuseAfterLoss } from './loss.ts';
 import { auditOpening, refuseNewOpening, refuseOpenData, withoutLogin } from './opening.ts';
+import { refuseOtherPort } from './own-port.ts';
 import {
   checkPlaces,
   entriesOf,
@@ -63,6 +65,8 @@ export type DataOptions = StampOptions & {
   readonly commit: (record: DataRecord) => Promise<void>;
   readonly restartFinding: () => string | null;
   readonly judgeRestart: (unsafe: string | null) => void;
+  /** Gets each reading of the settings. */
+  readonly noteReading?: (inspection: Inspection) => void;
 };
 
 type Directory = {
@@ -100,10 +104,12 @@ export async function prepareData<T>(
     throw unsuitable(`${site.directory} is empty; a read replica begins as a copy of its primary`);
   // Data that exist only get the monitor's warning, because a refusal would stop a service that has worked.
   if (decision === 'create' && options.needsSyncMount) refuseBtrfs([directory.mount]);
+  let isFromOutside = false;
   if (decision === 'adopt') {
     const has = (name: string) => directory.asOwner.exists(`${directory.path}/${name}`);
     const brought = { has, mayBeEmpty: expected.kind === 'any-or-none' };
     await service.vet(site, directory.asOwner, brought);
+    isFromOutside = brought.mayBeEmpty && !(await has(MARKER));
   }
   if (decision === 'create') await create(options, directory);
   else await giveToUser(options, directory.inParent, directory.path);
@@ -114,6 +120,9 @@ export async function prepareData<T>(
   // The errors of the other steps say more, and come first.
   settings.catch(() => {});
   const inspection = await inspect(options, directory.storage, origin);
+  if (isFromOutside) await refuseOtherPort(inspection.settings, site);
+  // Clients wait, so this runs beside the launch. If it fails, the first audit makes the record.
+  recordStart(inspection.settings, site).catch(() => {});
   if (directory.found.kind === 'marked')
     await refuseAfterLoss(options, directory.found, options.names);
   // An operator may have copied the data here a moment ago.
@@ -235,7 +244,10 @@ async function judgeNextStart(options: DataOptions, saving: RestartVerdict) {
   const verdict =
     saving.kind === 'safe' ? ((await checked.inspection.checkRestart?.()) ?? saving) : saving;
   const finding = findingAfterVerdict(restartFinding(), verdict);
-  judgeRestart(finding);
+  const fault =
+    verdict.kind === 'unsafe' ? null : await faultOfChanges(checked.inspection.settings, options);
+  judgeRestart(fault === null ? finding : findingAfterRefusal(finding, fault));
+  if (fault !== null) throw setupFailure(fault);
   return { ...checked, verdict, finding };
 }
 
@@ -336,6 +348,7 @@ async function inspect(
 ): Promise<Inspection & SyncNeed> {
   const { service, site, setup, needsSyncMount, names } = options;
   const inspection = await service.inspect(site, setup);
+  options.noteReading?.(inspection);
   await refuseReplacing(inspection, origin, `${site.group} ${names.service}`);
   await (origin === 'recorded'
     ? refuseNewOpening(inspection, options)

@@ -179,6 +179,21 @@ export type Opening = {
   isInEffect?(): Promise<boolean>;
 };
 
+/** One reading of a server's settings, for the comparison with those of its start (`changed-settings.ts`). */
+export type Settings = {
+  /** In their order, also those of included files. A comment is no change. */
+  lines(): Promise<readonly (readonly [name: string, value: string])[]>;
+  /**
+   * The complaints of the server's own check, each of which would make a start fail. They have no time, process id or
+   * value that may be a secret. Missing: `inspect` or `checkRestart` runs that check already.
+   */
+  check?(changed: readonly string[]): Promise<readonly string[]>;
+  /** The changed settings that the running server lacks. It may add others. Null: it does not tell. Default: all. */
+  untaken?(changed: readonly string[], setup: Setup): Promise<readonly string[] | null>;
+  /** The setting that names the server's port, and the ports that it gives to the floating addresses (`own-port.ts`). */
+  readonly port?: { readonly setting: string; values(): Promise<readonly number[]> };
+};
+
 /**
  * What one reading of a service's settings has shown, and the steps that go on from it. Each start and each audit
  * makes a new one.
@@ -186,6 +201,12 @@ export type Opening = {
 export type Inspection = {
   /** Where the data are. */
   readonly places: readonly Place[];
+  readonly settings: Settings;
+  /**
+   * Why no other machine can get into the running server, with the remedy. Null: one can, perhaps only with a password
+   * or from certain addresses. It must leave no line in the server's log, and no failed login (`notices.ts`).
+   */
+  lockout?(setup: Setup): Promise<string | null>;
   /** Names a setting with which the server acknowledges writes that it has not synced (`sync-mount.ts`). */
   readonly unsyncedSetting?: string | null;
   /** More places that hold no data, if finding them would delay a start. Only the monitor asks. */

@@ -173,6 +173,11 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
     this.#applications.watch(...this.#sites.asApplication(action), (outcome) =>
       changed(this.#legs.judgeExit(action, outcome)),
     );
+    // If this look fails, the first monitor repeats it.
+    this.#monitor.lookAfterStart(action).then(
+      (news) => news !== null && !action.signal.aborted && changed(news),
+      () => {},
+    );
   }
 
   protected onTeardown(action: Resource) {

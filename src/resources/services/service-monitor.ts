@@ -9,12 +9,14 @@ import { DEGRADED } from '../verdict.ts';
 import type { ServiceAction } from './action.ts';
 import { AuditPace } from './audit-pace.ts';
 import { Audits } from './audits.ts';
-import { withdrawRepairedFinding } from './data-directory.ts';
+import { type DataOptions, withdrawRepairedFinding } from './data-directory.ts';
 import type { Installations } from './installations.ts';
 import { NodeChecks } from './node-checks.ts';
 import type { NodeFitness } from './node-fitness.ts';
+import { lockedOut, type Notice, Notices } from './notices.ts';
 import type { Service, Site } from './port.ts';
 import { recoveryMs } from './recovery.ts';
+import type { Setup } from './setup.ts';
 import { judgeShutdown } from './shutdown.ts';
 import type { Sites } from './sites.ts';
 import { StreamWatch } from './stream-watch.ts';
@@ -49,6 +51,7 @@ export class ServiceMonitor {
   readonly #nodeChecks: NodeChecks;
   readonly #audits: Audits;
   readonly #auditPace: AuditPace;
+  readonly #notices = new Notices();
   /** By `Site.run`. */
   readonly #streams = new Map<string, StreamWatch>();
 
@@ -73,6 +76,9 @@ export class ServiceMonitor {
     const health = await judgeShutdown(answer, this.#service, this.#sites.of(action));
     const isAnswering = health.status === 0 ? health !== FROZEN : DEGRADED.has(health.status);
     if (!isAnswering) return health;
+    const site = this.#sites.of(action);
+    const unreported = this.#notices.takeUnreported(site);
+    if (unreported !== null) return lockedOut(unreported);
     const finding = await this.#audits.finding(
       keyOf(action),
       async (signal) => ({
@@ -84,14 +90,31 @@ export class ServiceMonitor {
       }),
       { timeoutMs: untilMs - this.#clock.now(), signal: action.signal },
     );
-    if (finding.status === 0) return { ...finding, ...health };
-    return { ...together(finding, health), status: 190 };
+    const outcome: Outcome =
+      finding.status === 0
+        ? { ...finding, ...health }
+        : { ...together(finding, health), status: 190 };
+    return withNotice(outcome, this.#notices.last(site));
+  }
+
+  /** Returns the news if the server that has just started locks its clients out. The next check says the same. */
+  async lookAfterStart(action: ServiceAction): Promise<Outcome | null> {
+    const setup = await this.#sites.setupOutsideStart(action);
+    const lockout = await this.#notices.lookAfterStart(this.#sites.of(action), setup);
+    return lockout === null ? null : lockedOut(lockout);
+  }
+
+  /** With these options, the monitor learns of each reading of the settings. */
+  dataOptions(action: ServiceAction, setup: Setup): DataOptions {
+    const options = this.#sites.dataOptions(action, setup);
+    return { ...options, noteReading: (found) => this.#notices.noteReading(options.site, found) };
   }
 
   /** A new server starts, so the next check of its data is a whole one. */
   forget(site: Site): void {
     this.#nodeChecks.forget(site.run);
     this.#auditPace.forget(site.run);
+    this.#notices.forget(site);
     this.#streams.delete(site.run);
   }
 
@@ -104,10 +127,14 @@ export class ServiceMonitor {
     if ((await this.#installations.of(action.parameters).get()) === null) return OK;
     const fit = await this.#fitness.judge(action);
     const checked = await outcomeOf(async () => {
-      const options = this.#sites.dataOptions(action, await this.#sites.setupOutsideStart(action));
-      if (fit.status === 0) return await this.#auditPace.auditIfDue(options);
-      await withdrawRepairedFinding(options);
-      return OK;
+      const options = this.dataOptions(action, await this.#sites.setupOutsideStart(action));
+      const audited = await outcomeOf(async () => {
+        if (fit.status === 0) return await this.#auditPace.auditIfDue(options);
+        await withdrawRepairedFinding(options);
+        return OK;
+      });
+      await this.#notices.look(options.site, options.setup);
+      return audited;
     });
     return fit.status === 0 ? checked : fit;
   }
@@ -135,4 +162,11 @@ export class ServiceMonitor {
     const isNumber = status === 0 && /^\d{1,15}$/.test(printed);
     return isNumber ? { recoveryMs: recoveryMs(action, Number(printed)) } : {};
   }
+}
+
+function withNotice(outcome: Outcome, { lockout, pending }: Notice): Outcome {
+  return {
+    ...(lockout === null ? outcome : { ...outcome, ...together(lockedOut(lockout), outcome) }),
+    ...(pending.length > 0 && { pendingRestart: `changed: ${pending.join(', ')}` }),
+  };
 }

@@ -65,6 +65,11 @@ export class Setup {
     return this.#prefix;
   }
 
+  /** Aborts when the action that the steps belong to ends. */
+  get signal(): AbortSignal {
+    return this.#signal;
+  }
+
   get isOfStart(): boolean {
     return this.#command !== null;
   }

@@ -10,6 +10,7 @@ import { untilReleased } from '../programs/readiness.ts';
 import { DEGRADED } from '../verdict.ts';
 import { homesOf, isAdded, type ServiceAction } from './action.ts';
 import type { CacheWarmer } from './cache-warmer.ts';
+import { forgetStart } from './changed-settings.ts';
 import { noteStartedServer } from './data-directory.ts';
 import { Launcher } from './launcher.ts';
 import type { Legs } from './legs.ts';
@@ -69,12 +70,13 @@ export class Starter {
     // A package may be upgraded during a long start.
     const site = this.#sites.of(action);
     const optionsOf = (setup: Setup, signal: AbortSignal) => ({
-      ...this.#sites.dataOptions({ ...action, signal }, setup),
+      ...this.#monitor.dataOptions({ ...action, signal }, setup),
       site,
     });
     const subject = this.#sites.subjectOf(action);
     this.#outside.endSearch(subject);
     this.#monitor.forget(site);
+    await forgetStart(site);
     this.#stopper.noteUnready(action);
     const addedIps = this.unservedIps(action).filter((ip) => isAdded(action, ip));
     const launcher = new Launcher({

@@ -24,7 +24,7 @@ const service: Service = {
   create: async () => {},
   vet: async () => {},
   configure: async () => {},
-  inspect: async () => ({ places: [] }),
+  inspect: async () => ({ places: [], settings: { lines: async () => [] } }),
   probe: async () => OK,
 };
 const definition = resource('any', { directory: '/srv/data', port: 1 }, { needs: ['address'] });

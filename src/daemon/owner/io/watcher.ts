@@ -51,6 +51,8 @@ type Watch = OfKind<Output, 'watch'> & {
   degraded: Outcome | null;
   /** The last estimate that the monitor gave. */
   recoveryMs: Millis | null;
+  /** From the last answer of the monitor. */
+  pendingRestart?: string | undefined;
   /** All storage of a group shares one. Null: the resource is no storage. */
   readonly storageClock: StorageClock | null;
 };
@@ -233,14 +235,17 @@ export class Watcher {
     watch.judgement = judgement;
     watch.degraded = after;
     const isSame = before?.code === after?.code && before?.detail === after?.detail;
-    if (isSame && isStalled === wasStalled) return;
+    const { pendingRestart } = outcome;
+    if (isSame && isStalled === wasStalled && pendingRestart === watch.pendingRestart) return;
+    watch.pendingRestart = pendingRestart;
     const { group, epoch } = watch.context;
     const resource = definition.name;
     const code = after === null ? null : String(after.code ?? after.status);
     const detail = after === null ? resource : `${resource}: ${code} ${after.detail}`;
     const stall = isStalled && { isStalled, lastedMs: this.#ports.clock.now() - watch.wellMs };
     const doubt = judgement.failures > 0 && ({ isSuspect: true } as const);
-    this.#ports.post({ kind: 'health', group, epoch, resource, code, detail, ...stall, ...doubt });
+    const more = { ...stall, ...doubt, ...(pendingRestart !== undefined && { pendingRestart }) };
+    this.#ports.post({ kind: 'health', group, epoch, resource, code, detail, ...more });
   }
 
   #reportRecovery(watch: Watch, { recoveryMs: estimate }: Outcome): void {

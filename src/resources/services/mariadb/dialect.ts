@@ -31,6 +31,13 @@ export const MARIADB: Dialect = {
   essentials: ['mysql'],
   pluginsQuery: 'select dl from mysql.plugin union select dl from mysql.func',
   accountsWithoutPassword,
+  // The first two keep it away from the files of the running server.
+  checkOptions: (directory) => [
+    '--skip-log-bin',
+    `--aria-log-dir-path=${directory}`,
+    '--help',
+    '--verbose',
+  ],
   listensWithoutGrants: true,
   startsWithoutKey: false,
   enforced: {

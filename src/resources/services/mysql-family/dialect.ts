@@ -23,6 +23,8 @@ export type Dialect = {
     /** Changes nothing. Empty if only a running server can read these data. */
     readonly beforeStart: (site: Site, setup: Setup) => Promise<string>;
   };
+  /** With these options, the server checks its settings and exits. `directory` stands in for that of the data. */
+  checkOptions(directory: string): readonly string[];
   /** With `skip-grant-tables`, the server still opens its TCP port. */
   readonly listensWithoutGrants: boolean;
   /** If it cannot use its TLS key, the server starts without TLS. */

@@ -3,8 +3,10 @@ import { library, neededBySetting } from '../needs.ts';
 import type { Inspection, Service, Site, Usage } from '../port.ts';
 import { type Setup, unsuitable } from '../setup.ts';
 import { hasClosedPort } from '../shutdown.ts';
+import { settingsOf } from './changes.ts';
 import { client } from './client.ts';
 import type { Dialect } from './dialect.ts';
+import { lockout } from './lockout.ts';
 import { openings } from './opening.ts';
 import { commandOf, localAccessOf, type Option, optionsOf, overrides } from './options.ts';
 import { pathsOfOptions, places } from './places.ts';
@@ -51,6 +53,8 @@ export async function inspectionOf(
 ): Promise<Inspection> {
   return {
     places: await places(dialect, site, setup, options),
+    settings: settingsOf(dialect, site, setup, options),
+    lockout: (current) => lockout(dialect, site, current),
     replacing: () => replacing(site, setup, options),
     ...openings(dialect, site, setup, options),
     ...keyChecks(dialect, site, setup, options),

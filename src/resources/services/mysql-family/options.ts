@@ -53,7 +53,7 @@ const standsFor = (name: string, option: string) =>
   name === option ||
   (!WHOLE_OPTIONS.includes(name) && name.includes('-') && option.startsWith(name));
 
-function enforcedOn({ directory, run, port }: Site, dialect: Dialect) {
+export function enforcedOn({ directory, run, port }: Site, dialect: Dialect) {
   const own = { datadir: directory, 'pid-file': `${run}/pid`, port: `${port}` };
   return { ...DURABLE, ...own, ...dialect.enforced };
 }

@@ -1,5 +1,12 @@
 /** The part of MariaDB and MySQL in `services/certificate.ts`. */
-import { CERTIFICATE, createCertificate, findKeyFault, KEY } from '../certificate.ts';
+import {
+  CERTIFICATE,
+  createCertificate,
+  findKeyFault,
+  KEY,
+  type KeyFiles,
+  moveWithData,
+} from '../certificate.ts';
 import type { Inspection, Site } from '../port.ts';
 import { type Setup, setupFailure } from '../setup.ts';
 import type { Dialect } from './dialect.ts';
@@ -25,27 +32,29 @@ export function keyChecks(
   setup: Setup,
   options: readonly Option[],
 ): Pick<Inspection, 'checkRestart' | 'audit'> {
-  if (!needsOwnFiles(options)) return {};
+  const files = keyFilesIn(options);
+  if (files === null || !moveWithData(files, site)) return {};
   if (dialect.startsWithoutKey) {
     return {
       async audit() {
-        const fault = await findKeyFault(site, setup);
+        const fault = await findKeyFault(site, setup, files);
         if (fault !== null) throw setupFailure(`its next start would offer no TLS: ${fault}`);
       },
     };
   }
   return {
     async checkRestart() {
-      const fault = await findKeyFault(site, setup);
+      const fault = await findKeyFault(site, setup, files);
       return fault === null ? { kind: 'safe' } : { kind: 'unsafe', error: setupFailure(fault) };
     },
   };
 }
 
-function needsOwnFiles(options: readonly Option[]): boolean {
+/** Null: the server may not use a key. */
+export function keyFilesIn(options: readonly Option[]): KeyFiles | null {
   const mayBeOff = options.some(({ name, value }) =>
     /^((skip|disable)-ssl=|ssl=(0|off|false)$)/i.test(`${name}=${value}`),
   );
   const [key, certificate] = ['ssl-key', 'ssl-cert'].map((name) => lastValue(options, name));
-  return !mayBeOff && key === KEY && certificate === CERTIFICATE;
+  return !mayBeOff && key && certificate ? { key, certificate } : null;
 }

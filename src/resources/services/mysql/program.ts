@@ -35,6 +35,7 @@ const MYSQL: Dialect = {
   pluginsQuery: `select dl from mysql.plugin union select dl from mysql.func
     union select substring(component_urn, 8) from mysql.component where component_urn like 'file://%'`,
   accountsWithoutPassword,
+  checkOptions: () => ['--validate-config'],
   listensWithoutGrants: false,
   startsWithoutKey: true,
   enforced: {},

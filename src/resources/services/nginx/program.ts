@@ -10,6 +10,8 @@ import { essentials, requireSettings } from '../places.ts';
 import type { Service, Site } from '../port.ts';
 import { unsuitable } from '../setup.ts';
 import { hasClosedPort } from '../shutdown.ts';
+import { settingsOf } from './changes.ts';
+import { lockout } from './lockout.ts';
 import { configurationOptions, generatedFileOf, hasOwnConfiguration } from './own-configuration.ts';
 import { directoriesIn, includedFiles, pathsIn } from './places.ts';
 import { probe } from './probe.ts';
@@ -90,6 +92,8 @@ export const service: Service = {
       unsyncedSetting: storingSetting(dump, foreignModules),
       // An operator may add uploads to any of these files, and reload nginx by hand.
       watched: async () => includedFiles(dump).flatMap((file) => [file, dirname(file)]),
+      settings: settingsOf(site, dump),
+      lockout: async () => lockout(dump, site.ips, !isOwn),
       prepareLaunch: protectUploads,
       async audit() {
         // An older Holdfast may have started this server.

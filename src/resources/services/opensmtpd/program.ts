@@ -9,6 +9,7 @@ import { type Setup, setupFailure, unsuitable } from '../setup.ts';
 import { opening } from './opening.ts';
 import { includesIn, pathsIn, placesIn } from './places.ts';
 import { probe } from './probe.ts';
+import { lockout, settingsOf } from './settings.ts';
 import { prepareSpool, SPOOL } from './spool.ts';
 
 const RULES = `table domains { localhost }
@@ -51,6 +52,8 @@ export const service: Service = {
     const rules = await readRules(`${site.directory}/rules.conf`, setup);
     return {
       places: [...essentials(SPOOL, 'queue', 'mail'), ...placesIn(rules)],
+      settings: settingsOf(rules),
+      lockout: async () => lockout(rules, site.ips),
       openBySettings: async () => opening(rules),
       prepareLaunch: () => prepareSpool(site.account, setup),
       checkRestart: () => checkSyntax(site, setup),

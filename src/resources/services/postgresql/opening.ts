@@ -28,7 +28,7 @@ export async function opening(site: Site, setup: Setup): Promise<Opening | null>
 }
 
 /** The server itself complains of a file that it cannot read. */
-async function allRules(first: string, setup: Setup) {
+export async function allRules(first: string, setup: Setup) {
   const all: (readonly string[])[] = [];
   const directories = new Set<string>();
   const includesOf = async (file: string) => {

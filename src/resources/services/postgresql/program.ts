@@ -9,8 +9,10 @@ import type { Service, Site } from '../port.ts';
 import type { RestartVerdict } from '../restart-finding.ts';
 import { type Setup, setupFailure, unsuitable } from '../setup.ts';
 import { warmCache } from '../warm-cache.ts';
+import { settingsOf } from './changes.ts';
 import { forbidOwnRestart, launchOptions } from './launch-options.ts';
 import { localAccess } from './local-access.ts';
+import { lockout } from './lockout.ts';
 import { removeStaleLocks, socketLockOf } from './locks.ts';
 import { opening } from './opening.ts';
 import { loginFiles, places, watchedPaths } from './places.ts';
@@ -50,6 +52,16 @@ const MISSING_PRELOAD = `select format('shared_preload_libraries names %s, which
   where library ~ '^\\w+$' and pg_config.name = 'PKGLIBDIR'
     and not exists (select from pg_file_settings where lower(name) = 'dynamic_library_path')
     and (pg_stat_file(pg_config.setting || '/' || library || '.so', true)).size is null`;
+/** The server refuses to start with a slot that its settings do not allow. */
+const STRANDED_SLOT = `select format('%s, line %s: the slot %s does not allow %s = %s',
+    sourcefile, sourceline, slot_name, name, setting)
+  from (select distinct on (lower(name)) lower(name) as name, lower(setting) as setting, sourcefile, sourceline
+      from pg_file_settings order by lower(name), seqno desc) as next, pg_replication_slots
+  where not temporary and case
+    when name = 'wal_level' then setting = 'minimal' or (slot_type = 'logical' and setting <> 'logical')
+    when name = 'max_replication_slots' and setting ~ '^\\d{1,6}$' then
+      setting::int < (select count(*) from pg_replication_slots where not temporary)
+    end`;
 const NEW_DATABASE = ['--no-sync', '--locale=C.UTF-8', '--data-checksums'];
 const LOGINS = ['--auth-local=peer', '--auth-host=scram-sha-256'];
 
@@ -152,6 +164,8 @@ export const service: Service = {
     };
     return {
       places: await places(site, setup),
+      settings: settingsOf(site, setup),
+      lockout: (current) => lockout(site, current),
       readPlaces: logins,
       watched: async () => await watchedPaths(site, setup, await logins()),
       replacing: () => replacing(site, setup),
@@ -211,7 +225,7 @@ async function refuseLiveCopy({ directory }: Site, setup: Setup): Promise<void> 
 
 /** A reload ignores these faults, but a start fails. Only a running server can check them. */
 async function checkSettings(site: Site, setup: Setup): Promise<RestartVerdict> {
-  const firstError = `(${FAULTY_LOGIN}) union all (${MISSING_PRELOAD}) limit 1`;
+  const firstError = `(${FAULTY_LOGIN}) union all (${MISSING_PRELOAD}) union all (${STRANDED_SLOT}) limit 1`;
   const { status, stdout, stderr } = await setup.ask(...psql(site, firstError));
   if (status !== 0) return { kind: 'unknown', reason: stderr.trim() };
   if (stdout === '') return await checkKey(site, setup);

@@ -20,18 +20,16 @@ export async function opening(
   setup: Setup,
 ): Promise<Opening | null> {
   const { settings } = files;
-  const isOn = (name: string) => !/^(no|optional)$/i.test(settings.get(name) ?? 'yes');
   const isTlsOnly = tlsOnlyPort(site, files) !== null;
   // A client's certificate is a login.
-  if (isTlsOnly && isOn('tls-auth-clients')) return null;
+  if (isTlsOnly && isOn('tls-auth-clients', files)) return null;
 
   const users = await usersIn(site, files, setup);
-  const hasLock = users.some(({ name, needsPassword }) => name === 'default' && !needsPassword);
-  const isProtected = isOn('protected-mode') && hasLock;
-  if (isProtected && protectsDespiteBind(site)) return null;
+  if (isProtected(files, users) && protectsDespiteBind(site)) return null;
   const user = users.find((user) => user.isEnabled && user.hasRights && !user.needsPassword);
   const wasLocal =
-    (isProtected && !settings.has('bind')) || (settings.get('port') === '0' && !isTlsOnly);
+    (isProtected(files, users) && !settings.has('bind')) ||
+    (settings.get('port') === '0' && !isTlsOnly);
   // For Redis, the asterisk stands only for IPv4.
   const hosts = boundHosts(files).map((host) => (host === '*' ? '0.0.0.0' : host));
   const address = addedAddress(wasLocal ? [] : hosts, site.ips);
@@ -45,11 +43,20 @@ export async function opening(
   };
 }
 
-const protectsDespiteBind = ({ server }: Site) => compareVersions(server.version, '7.0') >= 0;
+const isOn = (name: string, { settings }: RedisFiles) =>
+  !/^(no|optional)$/i.test(settings.get(name) ?? 'yes');
+
+export function isProtected(files: RedisFiles, users: readonly User[]): boolean {
+  const hasLock = users.some(({ name, needsPassword }) => name === 'default' && !needsPassword);
+  return isOn('protected-mode', files) && hasLock;
+}
+
+export const protectsDespiteBind = ({ server }: Site) =>
+  compareVersions(server.version, '7.0') >= 0;
 const isAboutUsers = ([name]: readonly string[]) => name === 'user' || name === 'aclfile';
 
 /** A file of users overrides `requirepass`, even if it does not declare the default user. */
-async function usersIn({ directory }: Site, { settings, lines }: RedisFiles, setup: Setup) {
+export async function usersIn({ directory }: Site, { settings, lines }: RedisFiles, setup: Setup) {
   const file = settings.get('aclfile');
   if (file) {
     const text = await nextAclFile(resolve(directory, file), setup);

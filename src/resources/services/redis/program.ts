@@ -10,6 +10,7 @@ import { essentials, filesIn, linksOfNode } from '../places.ts';
 import type { Place, Service, Site } from '../port.ts';
 import { randomPassword, type Setup } from '../setup.ts';
 import { copyAclFile, prepareAclFile } from './acl-file.ts';
+import { checkKey, settingsOf } from './changes.ts';
 import {
   currentLog,
   existingLog,
@@ -19,6 +20,7 @@ import {
   tlsOnlyPort,
 } from './files.ts';
 import { identify, redisTool, SERVERS } from './installed.ts';
+import { lockout } from './lockout.ts';
 import {
   checkOpenLog,
   describeLoss,
@@ -94,6 +96,9 @@ export const service: Service = {
       places: await placesOf(site, files, setup),
       // A pattern may match a new file.
       watched: async () => files.includes.map((path) => dirname(resolve(site.directory, path))),
+      settings: settingsOf(site, files, setup),
+      lockout: (current) => lockout(site, files, current),
+      checkRestart: () => checkKey(site, files, setup),
       replacing: async () => replacing(files),
       openBySettings: () => opening(site, files, setup),
       usage: async () => usage(site, files),

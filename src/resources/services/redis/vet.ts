@@ -6,9 +6,11 @@ import { resolve } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
 import { MARKER } from '../identity.ts';
 import { withoutLogin } from '../opening.ts';
+import { refuseOtherPort } from '../own-port.ts';
 import { entriesOf } from '../places.ts';
 import type { Brought, Site } from '../port.ts';
 import { type Setup, unsuitable } from '../setup.ts';
+import { portOf } from './changes.ts';
 import { existingLog, filesOf, type RedisFiles, tlsOnlyPort } from './files.ts';
 import { opening } from './opening.ts';
 import { isReplica } from './replacing.ts';
@@ -29,7 +31,8 @@ export async function vet(site: Site, setup: Setup, { mayBeEmpty }: Brought): Pr
   // Other data may have served under Holdfast already, even without a record.
   const isFromOutside = mayBeEmpty && !entries.includes(MARKER);
   if (isFromOutside) vetSettings(site, files);
-  // The start checks this again, but only after it has converted a snapshot, of which the user may bring a newer one.
+  if (isFromOutside) await refuseOtherPort({ port: portOf(site, files) }, site);
+  // The start checks these again, but only after it has converted a snapshot, of which the user may bring a newer one.
   const open = await opening(site, files, setup);
   if (open !== null) throw withoutLogin(open);
 

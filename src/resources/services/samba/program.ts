@@ -11,6 +11,7 @@ import { overridden } from '../remarks.ts';
 import { randomPassword, type Setup, unsuitable } from '../setup.ts';
 import { createdIn, includesIn, pathsIn, placesIn } from './places.ts';
 import { probe } from './probe.ts';
+import { lockout, settingsOf } from './settings.ts';
 
 const FOREGROUND = ['--foreground', '--no-process-group', '--debug-stdout'];
 const DURABLE = { 'strict sync': 'yes', 'sync always': 'yes' };
@@ -72,6 +73,8 @@ export const service: Service = {
     const hasDefaultShare = places.some(({ path }) => path === `${directory}/files`);
     return {
       places: hasDefaultShare ? [...places, ...essentials(directory, 'files')] : places,
+      settings: settingsOf(settings),
+      lockout: async () => lockout(settings, site.ips),
       async prepareLaunch() {
         // Any user can open and lock the files of an earlier run, and the server would wait for those locks.
         await setup.run('rm', '-rf', `${run}/lock`, `${run}/cache`, `${run}/smbd.pid`);

@@ -1,0 +1,32 @@
+/**
+ * A server listens on the `port` of its resource. Its own settings may name another port, which its clients may use.
+ *
+ * Such a conflict stops the first start of data that have moved in, and a planned stop after an edit of that setting.
+ * It stops no other start, because the clients of a service that has served already use the resource's port.
+ */
+import type { Settings, Site } from './port.ts';
+import { unsuitable } from './setup.ts';
+
+/** Names both ports. Null: the settings name no port, or also that of the resource. */
+export async function portConflict(
+  { port }: Pick<Settings, 'port'>,
+  site: Site,
+): Promise<string | null> {
+  const ports = (await port?.values()) ?? [];
+  const [own] = ports;
+  if (port === undefined || own === undefined || ports.includes(site.port)) return null;
+  return (
+    `its settings have "${port.setting}" ${own}, but the resource has port ${site.port}; ` +
+    `give the resource \`port: ${own}\`, or change that setting`
+  );
+}
+
+/** @throws HoldfastError SERVICE_DATA_UNSUITABLE */
+export async function refuseOtherPort(settings: Pick<Settings, 'port'>, site: Site): Promise<void> {
+  const conflict = await portConflict(settings, site);
+  if (conflict !== null) throw unsuitable(conflict);
+}
+
+/** The ports in a value. Zero stands for no port, or for the default. */
+export const portsIn = (value: string | undefined): readonly number[] =>
+  (value?.match(/\d+/g) ?? []).map(Number).filter((port) => port > 0);
