@@ -12,6 +12,7 @@
  */
 import { hash } from 'node:crypto';
 import { z } from 'zod';
+import type { Need } from '../../cluster/service-data.ts';
 import { isEqual } from '../../lib/equal.ts';
 import { readFile, rename, rm, writeFile } from '../../linux/files.ts';
 import { portConflict } from './own-port.ts';
@@ -44,10 +45,15 @@ export async function recordStart(settings: Settings, site: Site): Promise<void>
   await writeRecord(site, { start, taken: start });
 }
 
-/** Why the next start would fail with the changed settings, in the server's own words. Null: no reason is known. */
+/**
+ * Why the next start would fail with the changed settings, in the server's own words. Null: no reason is known.
+ *
+ * @param needs the owner has had these, and a standby may still have them, so `needs.ts` judges their loss
+ */
 export async function faultOfChanges(
   settings: Settings,
   { site, setup }: Subject,
+  needs: readonly Need[],
 ): Promise<string | null> {
   const [now, record] = await Promise.all([digestsOf(settings), readRecord(site)]);
   if (isEqual(now, record?.passed)) return null;
@@ -60,7 +66,12 @@ export async function faultOfChanges(
 
   const complaints = (await settings.check?.(changed)) ?? [];
   const tolerated = isProven ? complaints.map(digestOf) : record?.tolerated;
-  const faults = complaints.filter((complaint) => !tolerated?.includes(digestOf(complaint)));
+  const isOfNeed = (complaint: string) =>
+    /No such file|is missing/.test(complaint) &&
+    needs.some(({ name }) => complaint.split(/[\s"':,]+/).includes(name));
+  const faults = complaints.filter(
+    (complaint) => !tolerated?.includes(digestOf(complaint)) && !isOfNeed(complaint),
+  );
   if (faults.length > 0) return faults.join('; ');
   const taken = record?.taken ?? (await takenOf(settings, now, setup));
   await writeRecord(site, { start: record?.start ?? now, taken, tolerated, passed: now });

@@ -245,7 +245,9 @@ async function judgeNextStart(options: DataOptions, saving: RestartVerdict) {
     saving.kind === 'safe' ? ((await checked.inspection.checkRestart?.()) ?? saving) : saving;
   const finding = findingAfterVerdict(restartFinding(), verdict);
   const fault =
-    verdict.kind === 'unsafe' ? null : await faultOfChanges(checked.inspection.settings, options);
+    verdict.kind === 'unsafe'
+      ? null
+      : await faultOfChanges(checked.inspection.settings, options, options.record()?.needs ?? []);
   judgeRestart(fault === null ? finding : findingAfterRefusal(finding, fault));
   if (fault !== null) throw setupFailure(fault);
   return { ...checked, verdict, finding };

@@ -1,12 +1,11 @@
 /** Whether an entry of a server's allow list can match only clients on the server's own machine. Pure. */
 
-const NAMES = /^(localhost(\.localdomain)?|samehost|::1(\/.*)?)$/i;
-/** As in `127.0.0.1`, `127.0.0.0/8`, `127.%` and `127.`. The group is the part that an address must begin with. */
-const NETWORK = /^(127(?:\.\d+)*?)(?:(?:\.0)*\/.+|\.%?|)$/;
+const OWN_MACHINE =
+  /^(localhost(\.localdomain)?|samehost|::1(\/.*)?|127\.0\.0\.1(\/32|\/255\.255\.255\.255)?)$/i;
 
-/** An entry that covers a floating address does not count, because the operator admits the clients of that address. */
+const isInLoopback = (address: string) => address.startsWith('127.');
+
+/** @param ips the floating addresses; if one lies in the loopback network, its clients do too */
 export function isLoopbackOnly(entry: string, ips: readonly string[]): boolean {
-  const prefix = NETWORK.exec(entry)?.[1];
-  if (prefix === undefined) return NAMES.test(entry);
-  return !ips.some((ip) => `${ip}.`.startsWith(`${prefix}.`));
+  return OWN_MACHINE.test(entry) || (isInLoopback(entry) && !ips.some(isInLoopback));
 }

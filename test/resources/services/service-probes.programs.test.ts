@@ -148,7 +148,12 @@ describe('a hardened server', { timeout: 120_000 }, () => {
       expect(await act('monitor'), script).toMatchObject(
         reason === null
           ? { status: 0, detail: '' }
-          : { ...DEGRADED, detail: expect.stringContaining(reason) },
+          : {
+              ...DEGRADED,
+              // The last steps turn all clients away.
+              code: expect.toBeOneOf([DEGRADED.code, 'SERVICE_LOCKED_OUT']),
+              detail: expect.stringContaining(reason),
+            },
       );
     }
   });
