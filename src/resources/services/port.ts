@@ -190,7 +190,7 @@ export type Settings = {
   check?(changed: readonly string[]): Promise<readonly string[]>;
   /** The changed settings that the running server lacks. It may add others. Null: it does not tell. Default: all. */
   untaken?(changed: readonly string[], setup: Setup): Promise<readonly string[] | null>;
-  /** The setting that names the server's port, and the ports that it gives to the floating addresses (`own-port.ts`). */
+  /** The setting for the server's port, and the ports that it gives to the floating addresses (`own-port.ts`). */
   readonly port?: { readonly setting: string; values(): Promise<readonly number[]> };
 };
 

@@ -17,7 +17,7 @@ export type Trial = {
 /** As env(1) and timeout(1) do, the script ends with this status or a higher one if the program has not answered. */
 const NO_ANSWER = 124;
 const LONGEST_TRIAL_SECONDS = 30;
-/** A user's paths may begin with `..`, so the parent has links too. $0 is that parent, and $2 has the tests of find(1). */
+/** A path may begin with `..`, so the parent has links too. $0 is that parent, and $2 has the tests of find(1). */
 const script = (prepare: string) => `data=$1 left=$2; shift 2; trap 'rm -rf "$0"' EXIT
 link() { head -zn1000 | xargs -0r ln -st "$1"; }
 mkdir -m700 "$0" "$0/.data" && cd "$0/.data" || exit ${NO_ANSWER}

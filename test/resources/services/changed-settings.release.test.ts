@@ -17,3 +17,5 @@ describeChanges(
     'connection_control_min_connection_delay=2000',
   ),
 );
+describeChanges('redis', redisChanges('redis-cli'), 'redis-6');
+describeChanges('redis', redisChanges('redis-cli'), 'redis-8');

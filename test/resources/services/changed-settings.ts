@@ -1,6 +1,8 @@
 /** Changes of the settings under a running server, for Debian's programs and for other builds. */
 import { expect, it } from 'vitest';
-import { serving } from '../../tools/contract/service-steps.ts';
+import { expectNewData } from '../../tools/contract/service-steps.ts';
+import { type Build, provideBuild } from '../../tools/sandbox/builds.ts';
+import { prepareService } from '../support/service-run.ts';
 
 export type Changes = {
   /** In the service's directory. */
@@ -70,9 +72,13 @@ export const POSTGRESQL_CHANGES: Changes = {
   applied: ['work_mem = 8MB', 'kill -HUP $(head -n1 $data/postmaster.pid)'],
 };
 
-export function describeChanges(type: string, changes: Changes): void {
-  it(`${type}: a faulty setting stops a planned stop, and a good one is pending`, async () => {
-    const { shell, act, agent, definition, context, records, write, read } = await serving(type);
+/** @param redis another build for the fixture of Redis */
+export function describeChanges(type: string, changes: Changes, redis?: Build): void {
+  it(`${redis ?? type}: a faulty setting stops a planned stop, and a good one is pending`, async () => {
+    const parameters = redis ? { program: `${provideBuild(redis)}/bin/redis-server` } : {};
+    const service = await prepareService(type, { parameters });
+    await expectNewData(service);
+    const { shell, act, agent, definition, context, records, write, read } = service;
     const { file, faults, harmless, applied, prepare = '' } = changes;
     const check = () => act('monitor', { monitorTimeoutMs: 60_000 });
     const pending = async () => (await check()).pendingRestart;

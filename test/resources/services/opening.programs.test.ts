@@ -17,9 +17,9 @@ describe('a Redis that moves in', () => {
   ])('is refused until "bind" names the address: %s', (lines) => expectConsent(lines));
 
   it.each([
-    `${LOCAL}; protected-mode yes`,
-    `${LOCAL}; requirepass secret; user health on nopass +ping`,
-  ])('starts if nobody new gets in: %s', (lines) => expectAdopted(lines));
+    [`${LOCAL}; protected-mode yes`, 'SERVICE_LOCKED_OUT'],
+    [`${LOCAL}; requirepass secret; user health on nopass +ping`, null],
+  ])('starts if nobody new gets in: %s', (lines, code) => expectAdopted(lines, undefined, code));
 });
 
 describe('a server that has asked for a login', () => {

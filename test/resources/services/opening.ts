@@ -24,10 +24,15 @@ export async function expectConsent(lines: string, program?: string): Promise<vo
   expect(await service.act('monitor')).not.toMatchObject({ code: CODE });
 }
 
-export async function expectAdopted(lines: string, program?: string): Promise<void> {
+/** `code` is that of the monitor. */
+export async function expectAdopted(
+  lines: string,
+  program?: string,
+  code: string | null = null,
+): Promise<void> {
   const service = await broughtRedis(lines, program);
   await start(service);
-  expect(await service.act('monitor')).toMatchObject({ status: 0 });
+  expect(await service.act('monitor')).toMatchObject({ code });
 }
 
 /** It keeps serving, also on the next node, and the monitor says that it is open. */

@@ -28,6 +28,8 @@ const UNITS = { k: 2 ** 10, m: 2 ** 20, g: 2 ** 30, t: 2 ** 40 };
 const OVERRIDDEN = ['log-error', 'socket', 'bind-address', 'user'];
 /** The server starts without these. */
 const DISPENSABLE = /-log-file$|^(base|lc-messages-|plugin-|character-sets-)dir$/;
+/** The value of any other option may be a password that only looks like a path. */
+const NAMES_PATH = /(dir|directory|path|file|filename|log|index|bin)$|^ssl-/;
 /** The server creates any other path itself, if its directory exists. */
 const READ_PATH = /dir(ectory)?$|^ssl-|^init-file$/;
 /** The variables of a session that take the same names as these options. */
@@ -38,7 +40,8 @@ const OF_SESSION: Readonly<Record<string, string>> = {
 /** ER_UNKNOWN_STORAGE_ENGINE and ER_UNKNOWN_TIME_ZONE */
 const UNKNOWN_NAME = /(?<=^ERROR 12(?:86|98) [^:]*: ).*/m;
 /** The options of MySQL's components have a dot, and only a server with data loads a component. */
-const COPY_SETTINGS = String.raw`sed -E '/^\s*loose/!s/^\s*([-a-z_]+\.[-a-z_]+\s*(=|$))/loose-\1/' "$data/my.cnf" > my.cnf`;
+const COPY_SETTINGS = String.raw`sed -E '/^\s*loose/!s/^\s*([-a-z_]+\.[-a-z_]+\s*(=|$))/loose-\1/' \
+  "$data/my.cnf" > my.cnf`;
 const OF_COMPONENT = /unknown variable '[\w-]+\./;
 const TIME_AND_LEVEL = /^\d{4}-\d\d-\d\d[ T\d:.Z+-]+(\[[\w-]+\] )+(Buffered error: )?/;
 const PRINT_UNREADABLE = 'for path; do [ -r "$path" ] || printf "%s\\0" "$path"; done';
@@ -111,7 +114,8 @@ async function missingFiles(reading: Reading, changed: readonly string[]) {
   const { dialect, site, setup, options } = reading;
   const needsKey = !dialect.startsWithoutKey && keyFilesIn(options);
   const wanted = changed.flatMap((name) => {
-    if (DISPENSABLE.test(name) || (name.startsWith('ssl-') && !needsKey)) return [];
+    if (!NAMES_PATH.test(name) || DISPENSABLE.test(name)) return [];
+    if (name.startsWith('ssl-') && !needsKey) return [];
     const values = lastValue(options, name)?.match(/[^:;]+/g) ?? [];
     const isFile = /^(ssl-(ca|cert|key)|init-file)$/.test(name);
     return values
