@@ -82,7 +82,8 @@ export async function judgePaths(
   const found = await outsideStorage(named, isOfGroup, options.setup);
   const links = found.filter(({ target }) => isOfGroup(target));
   const paths = found.filter(({ target }) => !isOfGroup(target) && !PROVIDED.test(target));
-  const writable = paths.filter((path) => existingPart(path).rights.includes('w'));
+  const inUse = paths.filter(({ isOnlyEntered }) => !isOnlyEntered);
+  const writable = inUse.filter((path) => existingPart(path).rights.includes('w'));
   const open = await openFilesAt(
     writable.flatMap(({ target }) => (target === '/' ? [] : target)),
     options,
@@ -100,7 +101,7 @@ export async function judgePaths(
     needs: needs.flatMap((need) =>
       UNIVERSAL.includes(need.name) ? [] : { ...need, isRequired: true },
     ),
-    paths,
+    paths: inUse,
     open,
   };
 }
@@ -176,7 +177,7 @@ function needOf(local: LocalPath, open: readonly OpenFile[], recorded: readonly 
     return isAsRecorded ? { ...earlier, of } : directory;
   }
   if (isCreated && mayCreate) return directory;
-  if (type === 'directory') return need('directory', path, rights);
+  if (type === 'directory') return need('directory', path, local.isOnlyEntered ? 'x' : rights);
   const isOpen = open.some((file) => file.path === target);
   const isOutput = isCreated || isOpen || LOG.test(path) || LOCK.test(path);
   if (!isOutput || !rights.includes('w')) return need('file', path, rights.replace('w', ''));

@@ -96,15 +96,24 @@ export function judgeStandby(missing: readonly Lack[]): Outcome {
   return { ...judgeMissing(missing), code: 'SERVICE_NEED_MISSING_TOO' };
 }
 
-/** A failure that names the first of these, or OK if there is none. */
-export function judgeMissing([need]: readonly Lack[]): Outcome {
-  if (need === undefined) return OK;
-  const verb = need.rights?.includes('w') ? 'write to' : 'use';
-  const lack = need.isDenied
-    ? `the service's user may not ${verb} on this node`
+/** A failure that explains the first of these, and lists all of them in `missing`. OK if there is none. */
+export function judgeMissing(lacks: readonly Lack[]): Outcome {
+  const [first] = lacks;
+  if (first === undefined) return OK;
+  const lack = first.isDenied
+    ? `the service's user may not ${verbOf(first)} on this node`
     : 'this node lacks';
-  const detail = `${need.of} needs the ${keyOf(need)}, which ${lack}`;
-  return { ...failed('SERVICE_NEED_MISSING', detail), missing: keyOf(need) };
+  const detail = `${first.of} needs the ${keyOf(first)}, which ${lack}`;
+  return { ...failed('SERVICE_NEED_MISSING', detail), missing: lacks.map(nameOf).join('; ') };
+}
+
+const verbOf = ({ rights }: Need) => (rights?.includes('w') ? 'write to' : 'use');
+
+/** A locale or a library says by itself what to install. A path does not, so it comes with its setting. */
+function nameOf(lack: Lack): string {
+  if (lack.kind === 'locale' || lack.kind === 'library') return keyOf(lack);
+  const right = lack.isDenied ? `the right to ${verbOf(lack)} ` : '';
+  return `${right}${keyOf(lack)} of ${lack.of}`;
 }
 
 export function neededBySetting(setting: string, need: Pick<Need, 'kind' | 'name'>): Need {

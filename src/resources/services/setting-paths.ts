@@ -16,6 +16,8 @@ export type NamedPath = {
   readonly of: string;
   /** The server creates it, so only its directory must exist. */
   readonly isCreated?: true;
+  /** The server only passes through this directory, and keeps nothing there. */
+  readonly isOnlyEntered?: true;
 };
 
 /** A path in quotes, or one that ends at a separator. It does not begin inside a word, a URL or `user@host:/path`. */

@@ -123,15 +123,30 @@ it('a log for recoveries at a local path is reported, although Holdfast does not
   });
 });
 
-it('Redis needs an included file, but no path that Holdfast overrides, and no password is recorded', async () => {
+it('Redis needs no path that it never opens, and no password is recorded', async () => {
   const service = await stoppedService('redis');
-  await service.shell(`install -d -o redis $home/logs; touch $home/own.conf
-    printf '%s\\n' "logfile $home/logs/redis.log" "pidfile $home/logs/pid" "include $home/own.conf" \\
-      'masterauth /se/cret' >> $data/redis.conf`);
+  await service.shell(`install -d -o redis $home/logs
+    printf '%s\\n' "logfile $home/logs/redis.log" "pidfile $home/logs/pid" 'masterauth /se/cret' >> $data/redis.conf`);
   await service.act('start');
   await service.act('monitor');
-  expect(localNeedsOf(service)).toEqual(['file /own.conf r: the setting include']);
+  expect(await warningAfter(service, 'rmdir $home/logs')).toBe('');
   expect(JSON.stringify(service.records.expected('redis'))).not.toContain('cret');
+  expect(await service.act('start')).toMatchObject(WELL);
+});
+
+it.each([
+  ['dir', 'dir $home/old'],
+  ['logfile', 'logfile $home/old/out\\ninclude $data/empty.conf'],
+])('Redis needs its old %s, although Holdfast overrides it', async (name, lines) => {
+  const service = await stoppedService('redis');
+  await service.shell(`install -d -o redis $home/old; touch $data/empty.conf
+    printf "${lines}\\n" >> $data/redis.conf`);
+  await start(service);
+  expect(await service.act('monitor')).toMatchObject(WELL);
+  expect(await warningAfter(service, 'rm -r $home/old')).toContain(
+    `the setting ${name} needs the directory /old`,
+  );
+  expect(await service.act('start')).toMatchObject({ code: 'APPLICATION_EXITED' });
 });
 
 it('nginx needs the directory of its log, and not the directory that it creates', async () => {

@@ -136,7 +136,7 @@ async function lack(type: string, needFile: string): Promise<void> {
   expect(await askStandby()).toMatchObject({
     status: 0,
     code: 'SERVICE_NEED_MISSING',
-    missing: `file ${file}`,
+    missing: expect.stringContaining(`file ${file} of the setting `),
   });
   expect(await service.newAgent().checkPresent(definition, context)).toMatchObject({
     status: 1,

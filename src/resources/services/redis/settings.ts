@@ -1,5 +1,6 @@
 /** What Holdfast enforces in Redis, and what the user's settings ask of the node. */
 import { isAbsolute } from 'node:path';
+import { compareVersions } from '../installation.ts';
 import type { LocalAccess, Site, Usage } from '../port.ts';
 import { overridden } from '../remarks.ts';
 import { pathsOfSettings } from '../setting-paths.ts';
@@ -31,12 +32,31 @@ export function overrides(site: Site, files: RedisFiles): readonly string[] {
   return overridden({ ...ENFORCED, ...port, ...own }, (name) => files.settings.get(name));
 }
 
-export function usage({ directory }: Site, { lines, settings }: RedisFiles): Usage {
+/**
+ * Redis obeys two settings as it reads them, before it comes to the command line: it changes into each `dir`, and it
+ * tries its `logfile`. Since version 7.0, it does the latter only at the end of an included file.
+ */
+export function usage(
+  { directory, server }: Site,
+  { lines, settings, includes }: RedisFiles,
+): Usage {
+  const triesLog = compareVersions(server.version, '7.0') < 0 || includes.length > 0;
+  const pathsOf = (wanted: string) =>
+    pathsOfSettings(
+      lines.filter(([name]) => name === wanted),
+      directory,
+    );
   const inEffect = lines.filter(
     ([name, value]) =>
       !HARMLESS.includes(name) && (name === 'loadmodule' || settings.get(name) === value),
   );
-  return { paths: pathsOfSettings(inEffect, directory) };
+  return {
+    paths: [
+      ...pathsOfSettings(inEffect, directory),
+      ...(triesLog ? pathsOf('logfile').map((log) => ({ ...log, isCreated: true }) as const) : []),
+      ...pathsOf('dir').map((path) => ({ ...path, isOnlyEntered: true }) as const),
+    ],
+  };
 }
 
 export const localAccess: LocalAccess = {
