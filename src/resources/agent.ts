@@ -238,7 +238,10 @@ export type ResourceAgent = {
    * and an older one may run here. So unlike `preflight`, it changes and remembers nothing about the resource.
    */
   checkPresent?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
-  /** Services and containers: whether it would start again. RESTART_UNSAFE: it would not, and the log is told. */
+  /**
+   * Services and containers: whether it would start again. RESTART_UNSAFE: it would not, and the log is told.
+   * SERVICE_PORT_DIFFERS: it would ignore a new port in its settings.
+   */
   checkNextStart?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /** Makes the running resource read its settings again, as an operator has asked. It must not end the resource. */
   reload?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;

@@ -45,6 +45,8 @@ const TOLD_ELSEWHERE: readonly (string | null)[] = [
   'MIRROR_NOT_CREATED',
   'GIVEN_UP',
 ];
+/** It raises no alert, and has a note of its own. */
+const RESTART_PENDING = 'SERVICE_RESTART_PENDING';
 const LEVEL_STYLES = { ok: 'green', warning: 'yellow', critical: 'red' } as const;
 const STATE_STYLES = { alive: 'green', suspect: 'yellow', dead: 'red' } as const;
 
@@ -237,8 +239,12 @@ function detail(terminal: Terminal, status: GroupStatus, alerts: readonly Alert[
     resource,
     type,
     {
-      text: conditionText({ state, code, detail: isTold(detail) ? '' : detail }),
-      style: code === null ? null : 'red',
+      text: conditionText({
+        state,
+        code,
+        detail: isTold(detail) || code === RESTART_PENDING ? '' : detail,
+      }),
+      style: code === null ? null : code === RESTART_PENDING ? 'yellow' : 'red',
     },
   ]);
   const lease =
@@ -265,9 +271,14 @@ function detail(terminal: Terminal, status: GroupStatus, alerts: readonly Alert[
 }
 
 function servedNotes(status: GroupStatus): Lines {
-  const { why, stalled } = status;
+  const { why, stalled, resources } = status;
   const failures = pastFailuresText(status);
   return [
+    ...resources.flatMap(({ resource, code, detail = '' }) =>
+      code === RESTART_PENDING
+        ? `a restart is pending for ${resource}${inParentheses(detail)}`
+        : [],
+    ),
     // A stall has an alert.
     ...(why === '' || stalled !== undefined ? [] : [`waits: ${why}`]),
     ...(failures === null ? [] : [`earlier, it ${failures}`]),

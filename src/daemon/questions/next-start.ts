@@ -62,7 +62,7 @@ export async function checkNextStart(
   if (group === null) return { kind: 'next-start', refusal: null };
   const { resources, wanted } = question;
   const [refusal, lack] = await Promise.all([
-    refusalOfServices(runtime, group, resources),
+    refusalOfServices(runtime, group, resources, wanted?.definition),
     wanted === undefined ? null : lackFor(runtime, group, wanted),
   ]);
   if (lack === null) return { kind: 'next-start', refusal };
@@ -76,6 +76,7 @@ async function refusalOfServices(
   runtime: Runtime,
   group: GroupState,
   names: readonly string[],
+  wanted: GroupDefinition | undefined,
 ): Promise<string | null> {
   const { driver } = runtime;
   const { group: name } = group.definition;
@@ -93,6 +94,13 @@ async function refusalOfServices(
         agent.checkNextStart?.(resource, { ...context, dataRecords, signal }),
       );
       const subject = `${resource.name} of ${name}`;
+      const next =
+        wanted?.resources.find((successor) => successor.name === resource.name) ?? resource;
+      if (
+        code === 'SERVICE_PORT_DIFFERS' &&
+        next.parameters['port'] === resource.parameters['port']
+      )
+        return `${subject}: ${code}: ${detail}`;
       return code === 'RESTART_UNSAFE' ? `${subject} would not survive a restart: ${detail}` : [];
     });
   const [refusal] = (await Promise.all(checks)).flat();

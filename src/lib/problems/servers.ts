@@ -46,6 +46,12 @@ export const SERVERS = {
     cause: 'the service runs, but its settings admit no client from another machine',
     remedy: 'change the setting that the message names; see docs/service-data.md',
   },
+  SERVICE_PORT_DIFFERS: {
+    cause: "the service's own settings name another port than its resource",
+    remedy:
+      'give the resource the `port` that the clients use, and change or remove the other setting',
+    lasts: true,
+  },
   SERVICE_RESTART_PENDING: {
     cause: "the service's settings have changed, and the running server still uses the old ones",
     remedy:

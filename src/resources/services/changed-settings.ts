@@ -15,7 +15,7 @@ import { z } from 'zod';
 import type { Need } from '../../cluster/service-data.ts';
 import { isEqual } from '../../lib/equal.ts';
 import { readFile, rename, rm, writeFile } from '../../linux/files.ts';
-import { portConflict } from './own-port.ts';
+import { portConflict, refuseOtherPort } from './own-port.ts';
 import type { Settings, Site } from './port.ts';
 import { randomPassword, type Setup } from './setup.ts';
 
@@ -60,9 +60,10 @@ export async function faultOfChanges(
   const changed = record === null ? [] : differences(record.start, now);
   const isProven = record !== null && changed.length === 0;
   if (isProven && record.tolerated !== undefined) return null;
-  const hasNewPort = settings.port !== undefined && changed.includes(settings.port.setting);
-  const conflict = hasNewPort ? await portConflict(settings, site) : null;
-  if (conflict !== null) return conflict;
+  const { port } = settings;
+  const isMoved = port?.isObeyed && changed.includes(port.setting);
+  const conflict = isMoved ? await portConflict(port, site) : null;
+  if (conflict !== null) return `${conflict}; keep both until the resource has the new one`;
 
   const complaints = (await settings.check?.(changed)) ?? [];
   const tolerated = isProven ? complaints.map(digestOf) : record?.tolerated;
@@ -76,6 +77,19 @@ export async function faultOfChanges(
   const taken = record?.taken ?? (await takenOf(settings, now, setup));
   await writeRecord(site, { start: record?.start ?? now, taken, tolerated, passed: now });
   return null;
+}
+
+/**
+ * The next start would ignore such an edit. The cluster keeps no finding about it, because the remedy is a restart with
+ * another definition.
+ *
+ * @throws HoldfastError SERVICE_PORT_DIFFERS if the port in the settings has changed, and is not that of the resource
+ */
+export async function refuseChangedPort(settings: Settings, site: Site): Promise<void> {
+  const { port } = settings;
+  const [now, record] = await Promise.all([digestsOf(settings), readRecord(site)]);
+  if (port !== undefined && record !== null && record.start[port.setting] !== now[port.setting])
+    await refuseOtherPort(port, site);
 }
 
 /** The names of the settings whose changes the running server lacks. */

@@ -15,7 +15,7 @@ import type { Mount } from '../../linux/mounts.ts';
 import { syncArgv } from '../../linux/process/portable-commands.ts';
 import type { Outcome } from '../agent.ts';
 import { outcomeOf, outcomeOfError } from '../outcome.ts';
-import { faultOfChanges, recordStart } from './changed-settings.ts';
+import { faultOfChanges, recordStart, refuseChangedPort } from './changed-settings.ts';
 import type { FoundData } from './decide.ts';
 import { localOwners } from './file-owners.ts';
 import { MARKER, type Mark, mark, readMark } from './identity.ts';
@@ -120,7 +120,7 @@ export async function prepareData<T>(
   // The errors of the other steps say more, and come first.
   settings.catch(() => {});
   const inspection = await inspect(options, directory.storage, origin);
-  if (isFromOutside) await refuseOtherPort(inspection.settings, site);
+  if (isFromOutside) await refuseOtherPort(inspection.settings.port, site);
   // Clients wait, so this runs beside the launch. If it fails, the first audit makes the record.
   recordStart(inspection.settings, site).catch(() => {});
   if (directory.found.kind === 'marked')
@@ -169,6 +169,7 @@ export async function auditData(
     await noteFileOwners(options, inspection);
     const ofNode = await outcomeOf(() => checkNode(inspection));
     await inspection.audit?.();
+    await refuseChangedPort(inspection.settings, site);
     const onlyRead = inspection.places.filter((place) => !holdsData(place));
     await checkPlaces([...((await inspection.readPlaces?.()) ?? []), ...onlyRead], storage, setup);
     requireSyncOption(inspection, refusals);
@@ -195,7 +196,11 @@ export async function withdrawRepairedFinding(options: DataOptions): Promise<voi
   await judgeNextStart({ ...options, judgeRestart }, saving);
 }
 
-/** Why the running service would not start again, by a check that begins now. The cluster keeps it. Null: no reason. */
+/**
+ * Why the running service would not start again, by a check that begins now. The cluster keeps it. Null: no reason.
+ *
+ * @throws HoldfastError SERVICE_PORT_DIFFERS
+ */
 export async function findingOfNextStart(options: DataOptions): Promise<string | null> {
   let finding: string | null = null;
   const judgeRestart = (unsafe: string | null) => {
@@ -203,9 +208,13 @@ export async function findingOfNextStart(options: DataOptions): Promise<string |
     options.judgeRestart(unsafe);
   };
   const saving = await checkSaving(options);
-  await judgeNextStart({ ...options, judgeRestart }, saving).catch((error: unknown) => {
-    if (finding === null) throw error;
-  });
+  const checked = await judgeNextStart({ ...options, judgeRestart }, saving).catch(
+    (error: unknown) => {
+      if (finding === null) throw error;
+    },
+  );
+  if (checked && finding === null)
+    await refuseChangedPort(checked.inspection.settings, options.site);
   return finding;
 }
 

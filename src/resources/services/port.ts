@@ -179,6 +179,15 @@ export type Opening = {
   isInEffect?(): Promise<boolean>;
 };
 
+/** The setting for a server's port (`own-port.ts`). */
+export type OwnPort = {
+  readonly setting: string;
+  /** The ports that it gives to the floating addresses. */
+  values(): Promise<readonly number[]>;
+  /** Holdfast cannot override it, so a start fails unless it has the resource's port. */
+  readonly isObeyed?: true;
+};
+
 /** One reading of a server's settings, for the comparison with those of its start (`changed-settings.ts`). */
 export type Settings = {
   /** In their order, also those of included files. A comment is no change. */
@@ -190,8 +199,7 @@ export type Settings = {
   check?(changed: readonly string[]): Promise<readonly string[]>;
   /** The changed settings that the running server lacks. It may add others. Null: it does not tell. Default: all. */
   untaken?(changed: readonly string[], setup: Setup): Promise<readonly string[] | null>;
-  /** The setting for the server's port, and the ports that it gives to the floating addresses (`own-port.ts`). */
-  readonly port?: { readonly setting: string; values(): Promise<readonly number[]> };
+  readonly port?: OwnPort;
 };
 
 /**

@@ -20,7 +20,10 @@ const redis = redisChanges('redis-cli');
 describeChanges('redis', {
   ...redis,
   faults: [
-    ['tls-port 6400\ntls-auth-clients no\ntls-cert-file /nowhere.crt\ntls-key-file /nowhere.key', /nowhere.crt/],
+    [
+      'tls-port 6400\ntls-auth-clients no\ntls-cert-file /nowhere.crt\ntls-key-file /nowhere.key',
+      /nowhere.crt/,
+    ],
     ...redis.faults,
   ],
 });
@@ -57,7 +60,7 @@ it('the port in the settings of data that move in must be that of the resource',
   const { shell, act, expectRefusal } = await prepareService('redis');
   await shell(`install -d -o redis -g redis $data; cd $data
     printf 'requirepass secret\\nport 6380\\n' > redis.conf; chown redis: *`);
-  await expectRefusal('SERVICE_DATA_UNSUITABLE', /"port" 6380, but the resource has port 6379/);
+  await expectRefusal('SERVICE_PORT_DIFFERS', /"port" 6380, but the resource has port 6379/);
   const parameters = { directory: await shell('printf %s $data'), port: 6380 };
   expect(await act('start', { parameters })).toMatchObject({ status: 0 });
   await shell('redis-cli -h $ip -p 6380 ping');

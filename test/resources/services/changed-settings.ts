@@ -13,12 +13,15 @@ export type Changes = {
   readonly harmless: readonly [line: string, name: string];
   /** A line, and the shell text that gives it to the running server. */
   readonly applied?: readonly [line: string, script: string];
+  /** A line that names the port 7000. */
+  readonly otherPort?: string;
   /** Shell text that runs first. */
   readonly prepare?: string;
 };
 
 export const mysqlChanges = (client: string, plugin: string, option: string): Changes => ({
   file: 'my.cnf',
+  otherPort: 'port=7000',
   prepare: `${client} --no-defaults -S $run/socket -e "install plugin ${plugin} soname '${plugin}.so'"`,
   faults: [
     ['max_conections=500', /unknown variable 'max_conections'$/],
@@ -29,7 +32,6 @@ export const mysqlChanges = (client: string, plugin: string, option: string): Ch
     ['default-time-zone=Mars/Olympus', /Mars\/Olympus/],
     ['tmpdir=/nowhere', /tmpdir: \/nowhere is missing/],
     ['[mysqld', /my.cnf at line \d+/],
-    ['port=3307', /"port" 3307, but the resource has port 3306/],
   ],
   harmless: [option, option.replace(/=.*/, '').replaceAll('_', '-')],
   applied: [
@@ -40,13 +42,13 @@ export const mysqlChanges = (client: string, plugin: string, option: string): Ch
 
 export const redisChanges = (cli: string): Changes => ({
   file: 'redis.conf',
+  otherPort: 'port 7000',
   faults: [
     ['requirpass secret', /line 2 >>> 'requirpass ...' Bad directive/],
     ['maxmemory plenty', /line 2 >>> 'maxmemory ...'/],
     ['include /nowhere.conf', /nowhere.conf/],
     ['loadmodule /nowhere.so', /nowhere.so/],
     ['aclfile nowhere.acl', /nowhere.acl/],
-    ['port 6380', /"port" 6380, but the resource has port 6379/],
   ],
   harmless: ['databases 20', 'databases'],
   applied: [
@@ -58,6 +60,7 @@ export const redisChanges = (cli: string): Changes => ({
 
 export const POSTGRESQL_CHANGES: Changes = {
   file: 'postgresql.conf',
+  otherPort: 'port = 7000',
   faults: [
     ['shared_bufers = 1GB', /shared_bufers.*postgresql.conf" line \d+/s],
     ['wal_level = minimal', /max_wal_senders/],
@@ -66,7 +69,6 @@ export const POSTGRESQL_CHANGES: Changes = {
     ["ssl_ca_file = 'nowhere.crt'", /nowhere.crt/],
     ["ssl_ciphers = 'none-such'", /cipher/],
     ["hba_file = '/nowhere.conf'", /nowhere.conf is missing/],
-    ['port = 5433', /"port" 5433, but the resource has port 5432/],
   ],
   harmless: ['shared_buffers = 64MB', 'shared_buffers'],
   applied: ['work_mem = 8MB', 'kill -HUP $(head -n1 $data/postmaster.pid)'],
@@ -79,7 +81,7 @@ export function describeChanges(type: string, changes: Changes, redis?: Build): 
     const service = await prepareService(type, { parameters });
     await expectNewData(service);
     const { shell, act, agent, definition, context, records, write, read } = service;
-    const { file, faults, harmless, applied, prepare = '' } = changes;
+    const { file, faults, harmless, applied, otherPort, prepare = '' } = changes;
     const check = () => act('monitor', { monitorTimeoutMs: 60_000 });
     const pending = async () => (await check()).pendingRestart;
     const add = (lines: string) =>
@@ -101,6 +103,15 @@ export function describeChanges(type: string, changes: Changes, redis?: Build): 
     expect(await check()).toMatchObject({ status: 190 });
     expect(records.unsafeRestart).not.toBeNull();
     await write('second');
+
+    if (otherPort !== undefined) {
+      await add(otherPort);
+      const detail = `its settings have "port" 7000, but the resource has port ${definition.parameters['port']}`;
+      const conflict = { code: 'SERVICE_PORT_DIFFERS', detail };
+      expect(await agent.checkNextStart(definition, context)).toMatchObject(conflict);
+      expect(await check()).toMatchObject({ status: 190, ...conflict });
+      expect(records.unsafeRestart).toBeNull();
+    }
 
     await add(harmless[0]);
     expect(await check()).toMatchObject({ status: 0, pendingRestart: `changed: ${harmless[1]}` });

@@ -28,7 +28,7 @@ export function settingsOf(site: Site, dump: string): Settings {
       const paths = [...new Set([...files, ...folders])];
       return (await areUnchangedSince(loadedMs, paths, setup)) ? [] : changed;
     },
-    port: { setting: 'listen', values: async () => portsOf(dump, site.ips) },
+    port: { setting: 'listen', isObeyed: true, values: async () => portsOf(dump, site.ips) },
   };
 }
 

@@ -7,7 +7,7 @@
 import { findKeyFault, moveWithData } from '../certificate.ts';
 import { plainValue } from '../changed-settings.ts';
 import { portsIn } from '../own-port.ts';
-import type { Settings, Site } from '../port.ts';
+import type { OwnPort, Settings, Site } from '../port.ts';
 import type { RestartVerdict } from '../restart-finding.ts';
 import { type Setup, setupFailure } from '../setup.ts';
 import { runTrial } from '../trial.ts';
@@ -46,7 +46,7 @@ export function settingsOf(site: Site, files: RedisFiles, setup: Setup): Setting
   };
 }
 
-export function portOf(site: Site, files: RedisFiles): NonNullable<Settings['port']> {
+export function portOf(site: Site, files: RedisFiles): OwnPort {
   const isPlain = tlsOnlyPort(site, files) === null;
   return {
     setting: 'port',

@@ -31,7 +31,7 @@ export async function vet(site: Site, setup: Setup, { mayBeEmpty }: Brought): Pr
   // Other data may have served under Holdfast already, even without a record.
   const isFromOutside = mayBeEmpty && !entries.includes(MARKER);
   if (isFromOutside) vetSettings(site, files);
-  if (isFromOutside) await refuseOtherPort({ port: portOf(site, files) }, site);
+  if (isFromOutside) await refuseOtherPort(portOf(site, files), site);
   // The start checks these again, but only after it has converted a snapshot, of which the user may bring a newer one.
   const open = await opening(site, files, setup);
   if (open !== null) throw withoutLogin(open);

@@ -17,7 +17,11 @@ export function settingsOf(dump: string): Settings {
   return {
     lines: async () => linesIn(dump),
     untaken: async (changed) => changed.filter((name) => OF_START.includes(name)),
-    port: { setting: 'smb ports', values: async () => portsIn(globalsIn(dump).get('smb ports')) },
+    port: {
+      setting: 'smb ports',
+      isObeyed: true,
+      values: async () => portsIn(globalsIn(dump).get('smb ports')),
+    },
   };
 }
 

@@ -7,6 +7,8 @@ import { Stage } from './stage.ts';
 
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
 
+const BROUGHT = { type: 'redis', directory: '/srv/db/redis' };
+
 let stage: Stage;
 
 beforeAll(async () => {
@@ -34,22 +36,34 @@ test('a misspelt option stops a move, and a correct one is a pending restart', a
   await stage.served('db', 1);
 
   await stage.ok(1, `sed -i s/conections/connections/ ${settings}`);
-  await expect.poll(status, SOON).toContain('SERVICE_RESTART_PENDING');
+  await expect
+    .poll(status, SOON)
+    .toContain('a restart is pending for mariadb (changed: max-connections)');
   await expect.poll(status, SOON).not.toContain('alert');
   await stage.ok(3, 'holdfast move db node2');
   expect(await status()).not.toContain('SERVICE_RESTART_PENDING');
 });
 
 test("Debian's Redis moves in only on its own port, and `apply` says that it is protected", async () => {
-  const redis = { type: 'redis', directory: '/srv/db/redis' };
   await stage.ok(2, 'cp -a /var/lib/redis /srv/db; cp -a /etc/redis/redis.conf /srv/db/redis');
-  const conflict = await stage.apply([await withService({ ...redis, port: 6380 })], '--yes');
+  const conflict = await stage.apply([await withService({ ...BROUGHT, port: 6380 })], '--yes');
   expect(conflict.output).toMatch(/"port" 6379, but the resource has port 6380/);
 
-  const { output } = await stage.apply([await withService(redis)], '--yes');
+  const { output } = await stage.apply([await withService(BROUGHT)], '--yes');
   expect(output).toMatch(/SERVICE_LOCKED_OUT: protected mode/);
   expect(await status()).toMatch(/SERVICE_LOCKED_OUT: protected mode/);
   expect(await stage.client(`redis-cli -h ${floatingAddress(0)} ping`)).toMatch(/^DENIED/);
+});
+
+test('a new port in the settings stops a move until the resource has it too', async () => {
+  const move = await stage.run(
+    2,
+    'echo port 6380 >> /srv/db/redis/redis.conf; holdfast move db node1',
+  );
+  expect(move.output).toMatch(/"port" 6380, but the resource has port 6379/);
+  const applied = await stage.apply([await withService({ ...BROUGHT, port: 6380 })], '--yes');
+  expect(applied.status, applied.output).toBe(0);
+  expect(await stage.client(`redis-cli -h ${floatingAddress(0)} -p 6380 ping`)).toMatch(/^DENIED/);
 });
 
 test('a SIGTERM to a healthy Redis with a password leaves no alert', async () => {
@@ -60,7 +74,7 @@ test('a SIGTERM to a healthy Redis with a password leaves no alert', async () =>
   );
   const before = await stage.ok(
     2,
-    `redis-cli -h ${floatingAddress(0)} -a secret set a 1; echo ${pid}`,
+    `redis-cli -h ${floatingAddress(0)} -p 6380 -a secret set a 1; echo ${pid}`,
   );
   await stage.ok(2, `kill ${pid}`);
   const now = async () => (await stage.run(2, `echo ${pid}`)).output.trim();
