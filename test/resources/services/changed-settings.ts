@@ -44,11 +44,12 @@ export const redisChanges = (cli: string): Changes => ({
   file: 'redis.conf',
   otherPort: 'port 7000',
   faults: [
-    ['requirpass secret', /line 2 >>> 'requirpass ...' Bad directive/],
+    ['requirpass secret', />>> 'requirpass \.\.\.' \w/],
     ['maxmemory plenty', /line 2 >>> 'maxmemory ...'/],
     ['include /nowhere.conf', /nowhere.conf/],
     ['loadmodule /nowhere.so', /nowhere.so/],
-    ['aclfile nowhere.acl', /nowhere.acl/],
+    // Without its users, Redis 6 would be open.
+    ['aclfile nowhere.acl', /nowhere.acl|admits anyone/],
   ],
   harmless: ['databases 20', 'databases'],
   applied: [

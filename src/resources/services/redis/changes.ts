@@ -20,7 +20,7 @@ const HAS_REACHED_DATA = /Wrong signature|error loading the DB/i;
 /** `1234:M 01 Jan 2026 12:00:00.000 # ` */
 const PID_AND_TIME = /^\d+:\w .*? [#*.-] /;
 /** Redis quotes the whole line, which may have a password. */
-const ARGUMENTS = /(?<=^>>> '\S+)\s.*/;
+const ARGUMENTS = /(?<=>>> '\S+)\s.*/;
 const UNITS = { b: 1, k: 1e3, kb: 2 ** 10, m: 1e6, mb: 2 ** 20, g: 1e9, gb: 2 ** 30 };
 /** The command line overrides these. The lines of an included file count by themselves. */
 const WITHOUT_EFFECT = [

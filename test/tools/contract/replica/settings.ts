@@ -53,6 +53,22 @@ export function settingsCases(build: Build): void {
     expect(values.split('\n')).toEqual(['5MB', '8MB', 'off', 'off', '65MB', '0']);
   });
 
+  it("shows no pending restart for Holdfast's own settings, and checks those of a promoted server", async () => {
+    const pair = await paired(build);
+    const { owner, other } = pair;
+    expect(await owner.daemon.act('monitor')).not.toHaveProperty('pendingRestart');
+    await pair.failOver();
+    const promoted = await other.daemon.act('monitor');
+    expect(promoted).toMatchObject(WELL);
+    expect(promoted).not.toHaveProperty('pendingRestart');
+
+    await other.shell(`echo "ssl_ciphers = 'none-such'" >> $data/postgresql.conf`);
+    expect(await other.daemon.act('checkNextStart')).toMatchObject({ code: 'RESTART_UNSAFE' });
+    await other.shell(`sed -i '$s/.*/shared_buffers = 20MB/' $data/postgresql.conf`);
+    const pendingRestart = 'changed: shared_buffers';
+    expect(await other.daemon.act('monitor')).toMatchObject({ ...WELL, pendingRestart });
+  });
+
   it('lets the commits go on without the standby, although the settings have a typo', async () => {
     const pair = await alone(build, { settings: `search_path = '"a''b", public'` });
     const { owner, other } = pair;
