@@ -13,6 +13,7 @@ import { FailoverLab } from '../test/tools/lab/failover-lab.ts';
 import { until } from '../test/tools/lab/kernel/index.ts';
 import { addressGroups } from '../test/tools/lab/lab-config.ts';
 import { openLab } from '../test/tools/lab/open-lab.ts';
+import { programOfCommit } from '../test/tools/lab/program.ts';
 import type { MemoryParts } from './memory.ts';
 import { idleCost, type Memory, occupiedBy, rssOf } from './node-cost.ts';
 import { keepResults } from './results.ts';
@@ -25,6 +26,8 @@ const { values } = parseArgs({
     limit: { type: 'string', default: '120' },
     /** Only the first group has a resource. */
     empty: { type: 'boolean', default: false },
+    /** The nodes run the release of this commit. */
+    commit: { type: 'string' },
     json: { type: 'boolean', default: false },
   },
 });
@@ -70,6 +73,7 @@ async function measure(members: number, groups: number): Promise<object> {
       timeouts: DEFAULT_TIMEOUTS,
       clients: false,
       bundled: true,
+      ...(values.commit && { program: await programOfCommit(values.commit) }),
       groups: addressGroups(groups).map((group, i) =>
         values.empty && i > 0 ? { ...group, resources: [] } : group,
       ),
@@ -101,6 +105,7 @@ async function measure(members: number, groups: number): Promise<object> {
       members,
       groups,
       ...(values.empty && { empty: true }),
+      ...(values.commit && { commit: values.commit }),
       cpuPercent: most.cpuPercent,
       memoryMb: rounded(rssOf(memory)),
       occupiedMb: rounded(occupiedBy(memory)),
@@ -132,5 +137,5 @@ async function measured(members: number, groups: number): Promise<object> {
 const table: object[] = [];
 for (const members of numbers(values.members)) table.push(await measured(members, 1));
 for (const groups of numbers(values.groups)) if (groups > 1) table.push(await measured(3, groups));
-keepResults('footprint-native', table, ['members', 'groups', 'empty']);
+keepResults('footprint-native', table, ['members', 'groups', 'empty', 'commit']);
 console.log(JSON.stringify({ lab: 'native', footprint: table }));

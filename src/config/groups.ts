@@ -26,12 +26,13 @@ import {
   checkDependencies,
   glance,
   type Hosts,
+  isParameter,
   type PlacedResource,
   readResource,
 } from './resources.ts';
 import { groupSchema } from './schema.ts';
 import { fitServices } from './service-place.ts';
-import { listAt, readPart, valueAt } from './shape.ts';
+import { isMap, listAt, pick, readPart, valueAt } from './shape.ts';
 import type { Source } from './source.ts';
 import { checkStack } from './stack.ts';
 import { Uses } from './uses.ts';
@@ -53,7 +54,7 @@ export function readGroups(
     // A copied group would also repeat each disk and address.
     if (name !== null && !uses.use('DUPLICATE_NAME', 'name', name, [...path, 'name'])) return [];
     if (hasModule(source, path, each)) return [];
-    const read = readPart(source, path, each, groupSchema);
+    const read = readPart(source, path, withoutResourceKeys(source, path, each), groupSchema);
     const policy = read && readPolicy(read);
     const owners = nodes && [...nodes].filter((node) => allowsNode(policy ?? DEFAULT_POLICY, node));
     const resources = readResources(source, path, listAt(each, 'resources'), {
@@ -75,6 +76,17 @@ export function readGroups(
   });
   checkNeighbours(source, raw, groups);
   return groups;
+}
+
+/** Reports the keys, such as `files`, that stand beside `resources` and not below one of them. */
+function withoutResourceKeys(source: Source, path: Path, group: unknown): unknown {
+  if (!isMap(group)) return group;
+  const isMisplaced = (key: string) => !isParameter(key) && !Object.hasOwn(groupSchema.shape, key);
+  for (const key of Object.keys(group).filter(isMisplaced)) {
+    const detail = `\`${key}\` is a key of a resource, and not of a group`;
+    source.errorAtKey('CONFIG_UNKNOWN_KEY', [...path, key], detail, 'move it into that resource');
+  }
+  return pick(group, (key) => !isMisplaced(key));
 }
 
 /**

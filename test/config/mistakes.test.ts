@@ -47,6 +47,7 @@ const IN_GROUPS = [
   ['an open bracket', '[noatime]', '[noatime'],
   ['an open quote', 'eth3', '"eth3'],
   ['a misspelt key', 'preferred', 'prefered'],
+  ["a resource's key in a group", 'preferred: [node1, node2]', 'files: [/etc/db.conf]'],
   ['a misspelt parameter', 'options', 'option'],
   ["Pacemaker's name for a parameter", 'device', 'nic'],
   ['a misspelt inner key', 'preferred: [node1, node2]', 'restarts: { cont: 1, within: 1s }'],

@@ -14,7 +14,7 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { textOf } from '../../../src/linux/kernel-files.ts';
 import { mounts } from '../../../src/linux/mounts.ts';
@@ -95,6 +95,15 @@ unit('leaky-1.0', [
   'KillMode=process',
 ]);
 unit('crashing', ['ExecStart=/bin/sleep 600', 'KillSignal=SIGUSR1']);
+unit('configured', [
+  'ExecStart=/bin/sleep 600',
+  'EnvironmentFile=-/etc/default/absent',
+  'EnvironmentFile=-/etc/two words',
+]);
+const unitFiles = join(directory, 'config/systemd/user');
+const dropIn = join(unitFiles, 'configured.service.d/more memory.conf');
+mkdirSync(dirname(dropIn));
+writeFileSync(dropIn, '[Service]\nNice=1\n');
 unit('broken', ['ExecStart=/bin/false', 'Type=oneshot']);
 unit('enabled', ['ExecStart=/bin/sleep 600', '[Install]', 'WantedBy=default.target']);
 const enter = `echo $$ > ${cgroup}/cgroup.procs && exec /lib/systemd/systemd --user`;
@@ -211,6 +220,18 @@ try {
     equal((await agent.start(on('enabled'), context)).code, 'UNIT_ENABLED');
     equal((await agent.preflight(on('absent'), context)).code, 'UNIT_NOT_FOUND');
     equal((await agent.preflight(on('-x'), context)).code, 'RESOURCE_MISCONFIGURED');
+  });
+  await report('a unit has the same local files whether or not it runs here', async () => {
+    const files = [
+      join(unitFiles, 'configured.service'),
+      dropIn,
+      '/etc/default/absent',
+      '/etc/two words',
+    ];
+    deepEqual(await agent.localFiles(on('configured'), context), files);
+    equal((await agent.start(on('configured'), context)).status, 0);
+    deepEqual(await agent.localFiles(on('configured'), context), files);
+    await agent.kill(on('configured'), context);
   });
   await report('a unit that asks for time or changes its status is left alone', async () => {
     const heard: unknown[] = [];
