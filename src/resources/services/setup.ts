@@ -216,7 +216,7 @@ function outputOf(argv: readonly string[], { status, stdout, stderr }: Completio
   // setpriv and a shell end with this status if the program is missing on this node.
   if (status === 127) throw new HoldfastError('COMMAND_NOT_FOUND', { program: argv[0] ?? '' });
   throw setupFailure(
-    `${argv[0]} ended with status ${status}: ${stderr.replace(TIME_AND_PID, '').trim()}`,
+    `${basename(argv[0] ?? '')} ended with status ${status}: ${stderr.replace(TIME_AND_PID, '').trim()}`,
   );
 }
 

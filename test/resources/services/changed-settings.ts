@@ -67,6 +67,8 @@ export const POSTGRESQL_CHANGES: Changes = {
     ['wal_level = minimal', /max_wal_senders/],
     ['max_connections = 2', /superuser_reserved_connections/],
     ["shared_preload_libraries = '$libdir/nowhere'", /nowhere/],
+    ['session_preload_libraries = nowhere', /session_preload_libraries names nowhere/],
+    ['huge_pages = on\nshared_buffers = 900GB', /shared_buffers needs \d+ MiB of huge pages/],
     ["ssl_ca_file = 'nowhere.crt'", /nowhere.crt/],
     ["ssl_ciphers = 'none-such'", /cipher/],
     ["hba_file = '/nowhere.conf'", /nowhere.conf is missing/],

@@ -7,6 +7,7 @@
 import { dirname, isAbsolute, resolve } from 'node:path';
 import { findKeyFault } from '../certificate.ts';
 import { plainValue } from '../changed-settings.ts';
+import { lackOfMemory } from '../memory.ts';
 import { portsIn } from '../own-port.ts';
 import type { Settings, Site } from '../port.ts';
 import type { Setup } from '../setup.ts';
@@ -24,6 +25,7 @@ type Reading = {
 };
 
 const UNITS = { k: 2 ** 10, m: 2 ** 20, g: 2 ** 30, t: 2 ** 40 };
+const POOL = 'innodb-buffer-pool-size';
 /** The command line has these too, besides those of `enforcedOn`. */
 const OVERRIDDEN = ['log-error', 'socket', 'bind-address', 'user'];
 /** The server starts without these. */
@@ -63,7 +65,9 @@ export function settingsOf(
         missingFiles(reading, effective(changed)),
         unknownNames(reading, changed),
       ]);
-      return complaints.flat();
+      const mib = Number(plainValue(lastValue(options, POOL) ?? '', UNITS)) / UNITS.m;
+      const ofMemory = changed.includes(POOL) ? lackOfMemory({ setting: POOL, mib }) : [];
+      return [...complaints.flat(), ...ofMemory];
     },
     untaken: (changed, current) => untaken({ ...reading, setup: current }, effective(changed)),
     port: { setting: 'port', values: async () => portsIn(lastValue(options, 'port')) },

@@ -8,8 +8,8 @@
  * Reference: `PostmasterMain` in PostgreSQL's postmaster.c.
  */
 import { resolve } from 'node:path';
-import { textOf } from '../../../linux/kernel-files.ts';
 import { areUnchangedSince } from '../changed-settings.ts';
+import { lackOfMemory } from '../memory.ts';
 import { portsIn } from '../own-port.ts';
 import type { Settings, Site } from '../port.ts';
 import type { Setup } from '../setup.ts';
@@ -99,7 +99,10 @@ async function check(site: Site, setup: Setup): Promise<readonly string[]> {
     ],
   });
   if (answer === null) return [];
-  if (answer.status === 0) return tooLarge(Number(answer.stdout));
+  if (answer.status === 0) {
+    const inHugePages = (await settingOf('huge_pages', site, setup)) === 'on';
+    return lackOfMemory({ setting: 'shared_buffers', mib: Number(answer.stdout), inHugePages });
+  }
   const lines = answer.stderr.match(/.+/g) ?? [];
   const fatalAt = Math.max(
     0,
@@ -111,16 +114,6 @@ async function check(site: Site, setup: Setup): Promise<readonly string[]> {
       .join(' ')
       .replace(/^(FATAL|\S*postgres): +/, ''),
   ];
-}
-
-/** The kernel refuses more shared memory than the machine has, unless it always overcommits. */
-function tooLarge(sharedMib: number): readonly string[] {
-  const sizesKib = textOf('/proc/meminfo').match(/(?<=^(Mem|Swap)Total: +)\d+/gm) ?? [];
-  const totalMib = Math.floor(sizesKib.reduce((sum, kib) => sum + Number(kib), 0) / 1024);
-  const isRefused = totalMib > 0 && sharedMib > totalMib;
-  return isRefused && textOf('/proc/sys/vm/overcommit_memory').trim() !== '1'
-    ? [`shared_buffers and the rest need ${sharedMib} MiB, but this node has ${totalMib} MiB`]
-    : [];
 }
 
 /** The server knows what needs a restart. It has any other change if it has read its files since. */

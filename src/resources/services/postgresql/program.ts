@@ -45,9 +45,9 @@ const PAUSE_IF_BEHIND = `select true, pg_sleep(0.2) from pg_stat_replication
 const FAULTY_LOGIN = `select format('pg_hba.conf, line %s: %s', line_number, error) from pg_hba_file_rules
   where type is null`;
 /** Only plain names count, and only where the server would look for them in its own directory alone. */
-const MISSING_PRELOAD = `select format('shared_preload_libraries names %s, which is not installed', library)
-  from (select setting from pg_file_settings where lower(name) = 'shared_preload_libraries'
-      order by seqno desc limit 1) as wanted,
+const MISSING_PRELOAD = `select format('%s names %s, which is not installed', wanted.name, library)
+  from (select distinct on (1) lower(name) as name, setting from pg_file_settings
+      where name ~* '^(shared|session)_preload_libraries$' order by 1, seqno desc) as wanted,
     regexp_split_to_table(wanted.setting, '[\\s,"]+') as library, pg_config
   where library ~ '^\\w+$' and pg_config.name = 'PKGLIBDIR'
     and not exists (select from pg_file_settings where lower(name) = 'dynamic_library_path')
