@@ -77,7 +77,15 @@ it('a group that has left does not find its own port', async () => {
 });
 
 it.each([
-  ['a likely lack is only a warning', TAKEN, { code: null, warning: 'PORT_IN_USE' }],
+  [
+    'a likely lack is only a warning',
+    TAKEN,
+    {
+      code: null,
+      warning: 'PORT_IN_USE',
+      detail: 'a program listens on TCP port 80 of all addresses',
+    },
+  ],
   [
     'a certain lack makes the node ineligible',
     { ids: async () => 'unknown' },
