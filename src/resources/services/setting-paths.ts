@@ -27,6 +27,8 @@ const PATH =
 const VARIABLE_PART = /[^/]*[%$*?{[].*/;
 /** The first word of each simple command, after its variables. */
 const PROGRAM = /(?:^|[;|&(])\s*(?:\w+=\S*\s+)*([a-z][\w.+-]*)(?=\s|$)/gi;
+/** A command that asks whether a file exists works without that file. */
+const TEST_OF_FILE = /(?<=(?:\btest|\[)\s+(?:!\s+)?-[efs]\s+)(?:"[^"]*"|\S+)/g;
 const COMMAND_SETTING = /(command|cmd)$/;
 
 /** @param directory where a path begins that leaves it with `..` */
@@ -50,9 +52,9 @@ export function pathsToCreate(created: readonly CreatedPath[]): NamedPath[] {
 }
 
 function pathsIn(value: string, directory: string): readonly Omit<NamedPath, 'of'>[] {
-  const found = [...value.matchAll(PATH)].map((match) => ({
+  const found = [...value.replace(TEST_OF_FILE, '').matchAll(PATH)].map((match) => ({
     text: match[2] ?? match[0],
-    isOutput: />\s*$/.test(value.slice(0, match.index)),
+    isOutput: />\s*$/.test(match.input.slice(0, match.index)),
   }));
   // A setting that takes a single path needs no quotes around its spaces.
   const whole = /^\/[^%$]* [^%$]*$/.test(value) ? [{ text: value, isOutput: false }] : [];
