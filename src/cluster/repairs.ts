@@ -5,6 +5,7 @@
  *
  * The count is only for people, and no decision reads it. That is why it may rely on the dates of the log's entries.
  */
+import { OWNER_RESTARTED } from '../lib/give-back.ts';
 import type { Millis } from '../lib/ids.ts';
 import type { Command, CommandOf } from './command.ts';
 import { REPAIRS_LEVEL } from './level.ts';
@@ -14,6 +15,14 @@ import type { ClusterState, GroupState, Repairs } from './state.ts';
 export const QUIET_MS: Millis = 3_600_000;
 /** The crash of a database also breaks its users. Their repairs within this time count as one. */
 const SAME_CAUSE_MS: Millis = 5_000;
+
+/** A service was stopped with its own tools, or the node has had trouble and not the group. */
+const NO_BREAKDOWN = [
+  'APPLICATION_STOPPED',
+  OWNER_RESTARTED,
+  'ADOPTION_FAILED',
+  'OWNER_WITHOUT_LEASE',
+];
 
 type Trouble = CommandOf<'repair'> | CommandOf<'takeover-failed'>;
 
@@ -31,11 +40,11 @@ export function withRepairCounted(
   if (command.kind !== 'repair' && command.kind !== 'takeover-failed') return after;
   if (atMs === undefined || before.level < REPAIRS_LEVEL) return after;
   const [known, group] = [groupOf(before, command.group), groupOf(after, command.group)];
-  const resource = known && brokenResource(known, command);
-  if (resource === null || group === null) return after;
+  if (known === null || group === null || !counts(known, command)) return after;
   const last = group.repairs !== undefined && goesOn(group.repairs, atMs) ? group.repairs : null;
-  if (last !== null && isSameIncident(last, command, { resource, atMs })) return after;
+  if (last !== null && isSameIncident(last, command, atMs)) return after;
   const { code, expectedEpoch: epoch } = command;
+  const resource = command.kind === 'repair' ? command.resource : null;
   const repairs = { count: (last?.count ?? 0) + 1, resource, code, epoch, atMs };
   return { ...after, groups: { ...after.groups, [command.group]: { ...group, repairs } } };
 }
@@ -45,23 +54,17 @@ function goesOn({ atMs }: Repairs, wallMs: Millis): boolean {
   return Math.abs(wallMs - atMs) < QUIET_MS;
 }
 
-/** Null: an operator has caused the trouble, or it is not that of a resource in service. */
-function brokenResource(group: GroupState, trouble: Trouble): string | null {
-  const { definition, edit, epoch, servedEpoch } = group;
-  if (edit !== undefined || trouble.code === 'APPLICATION_STOPPED') return null;
-  if (trouble.kind === 'repair') return trouble.resource;
+/** False if an operator has caused the trouble, or if it is not that of a group in service. */
+function counts({ edit, epoch, servedEpoch }: GroupState, { kind, code }: Trouble): boolean {
+  if (edit !== undefined || NO_BREAKDOWN.includes(code)) return false;
   // Without `restarts`, and for a replicated database, the failover is the repair.
-  const named = definition.resources.find(({ name }) => trouble.detail.startsWith(`${name}: `));
-  return epoch === servedEpoch ? (named?.name ?? null) : null;
+  return kind === 'repair' || epoch === servedEpoch;
 }
 
-function isSameIncident(
-  last: Repairs,
-  trouble: Trouble,
-  { resource, atMs }: Pick<Repairs, 'resource' | 'atMs'>,
-): boolean {
+function isSameIncident(last: Repairs, trouble: Trouble, atMs: Millis): boolean {
   if (trouble.expectedEpoch !== last.epoch) return false;
-  if (atMs - last.atMs < SAME_CAUSE_MS && resource !== last.resource) return true;
+  const isSoon = atMs - last.atMs < SAME_CAUSE_MS;
   // The owner gives the group up because the repair has not helped.
-  return trouble.kind === 'takeover-failed' && resource === last.resource;
+  if (trouble.kind === 'takeover-failed') return isSoon || trouble.code === last.code;
+  return isSoon && trouble.resource !== last.resource;
 }

@@ -208,7 +208,8 @@ export const failedEditSchema = fields({
 /** A series of repairs (`repairs.ts`). All fields but `count` describe the last one. */
 export const repairsSchema = fields({
   count: counter,
-  resource: name,
+  /** Null: the repair was a failover. */
+  resource: name.nullable(),
   code: name,
   epoch,
   atMs: finite,

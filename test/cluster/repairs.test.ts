@@ -17,12 +17,7 @@ const repair = (resource = 'app', code = 'APPLICATION_EXITED'): Command => ({
   code,
   detail: '',
 });
-const giveUp = (detail: string): Command => ({
-  kind: 'takeover-failed',
-  ...onN1,
-  code: 'X',
-  detail,
-});
+const giveUp = (code: string): Command => ({ kind: 'takeover-failed', ...onN1, code, detail: '' });
 const FORGET = {
   kind: 'forget-failures',
   subject: { kind: 'group', group: 'web' },
@@ -73,15 +68,15 @@ test.each<[string, readonly Dated[], number]>([
     'a repair that ends in a failover',
     [
       [0, repair()],
-      [9_000, giveUp('app: gone')],
+      [9_000, giveUp('APPLICATION_EXITED')],
     ],
     1,
   ],
   [
-    'a failover for another resource',
+    'a failover for another cause',
     [
       [0, repair()],
-      [9_000, giveUp('disk: gone')],
+      [9_000, giveUp('DISK_PATHS_LOST')],
     ],
     2,
   ],
@@ -89,7 +84,7 @@ test.each<[string, readonly Dated[], number]>([
     "a restart of the owner's machine",
     [
       [0, repair()],
-      [9_000, giveUp('the machine has rebooted')],
+      [9_000, giveUp('OWNER_RESTARTED')],
     ],
     1,
   ],

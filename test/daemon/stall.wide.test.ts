@@ -155,7 +155,7 @@ describe('storage that does not answer', () => {
     pause(ALL);
     for (const node of ALL) cluster.warnings.set(node, { code: 'DISK_SLOW', detail: '' });
     await cluster.clock.advance(20_000);
-    expect(why()).toContain('no move helps (node2: DISK_SLOW; node3: DISK_SLOW)');
+    expect(why()).toMatch(/no move helps \(node2: DISK_SLOW \(.*\); node3: DISK_SLOW/);
     pause(ALL, false);
     cluster.warnings.clear();
     await expectUntouched();

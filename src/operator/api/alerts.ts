@@ -319,7 +319,8 @@ function redundancyAlerts({ group, served, mode, upTo, mirrors = [] }: GroupStat
 /** It also stands during the next restart, so that a monitoring system sees no gap. Each new text is told again. */
 function repairAlerts({ group, mode, repairs }: GroupStatus): Alert[] {
   if (repairs === undefined || mode === 'standby') return [];
-  const text = `${group} needs repeated repairs, last for ${repairs.resource}: ${repairs.code}`;
+  const last = repairs.resource === null ? 'by a failover' : `for ${repairs.resource}`;
+  const text = `${group} needs repeated repairs, last ${last}: ${repairs.code}`;
   const outlook = `${repairs.count} so far; a quiet hour or \`holdfast cleanup ${group}\` ends this warning`;
   return about('group', group)(text, `history --group ${group}`).map((raised) => ({
     ...raised,
