@@ -106,12 +106,14 @@ export class Outbox {
     for (const [topic, { sentMs }] of this.#topics) {
       if (now - sentMs > 2 * QUIET_MS) this.#topics.delete(topic);
     }
-    const topic = this.#topics.get(notification.topic);
+    // A failover has the topic of an earlier move to the same node.
+    const key = `${notification.severity} ${notification.topic}`;
+    const topic = this.#topics.get(key);
     if (topic !== undefined && now - topic.sentMs < QUIET_MS) {
       topic.heldBack += 1;
       return null;
     }
-    this.#topics.set(notification.topic, { sentMs: now, heldBack: 0 });
+    this.#topics.set(key, { sentMs: now, heldBack: 0 });
     const heldBack = topic?.heldBack ?? 0;
     if (heldBack === 0) return notification;
     return { ...notification, text: `${notification.text} (and ${heldBack} similar ones before)` };

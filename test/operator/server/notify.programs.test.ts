@@ -166,6 +166,13 @@ describe('an outbox', () => {
     await settled();
     expect(delivered[1]).toContain('(and 8 similar ones before)');
   });
+
+  it('does not hold back a failover for an earlier move to the same node', async () => {
+    outbox.put({ ...notification(1), severity: 'warning' });
+    outbox.put({ ...notification(2), severity: 'critical' });
+    await settled();
+    expect(delivered).toHaveLength(2);
+  });
 });
 
 describe('who speaks', () => {
