@@ -69,6 +69,9 @@ export type DataOptions = StampOptions & {
   readonly noteReading?: (inspection: Inspection) => void;
 };
 
+/** A reload gets no records of the data. */
+export type ReloadOptions = Pick<DataOptions, 'site' | 'setup' | 'mountPoints' | 'log'>;
+
 type Directory = {
   /** Without links. */
   readonly path: string;
@@ -223,7 +226,7 @@ export async function findingOfNextStart(options: DataOptions): Promise<string |
  *
  * @throws HoldfastError SERVICE_DATA_UNSUITABLE or SERVICE_DATA_LOCAL if it would acknowledge writes that can get lost
  */
-export async function prepareReload(options: DataOptions, inspection: Inspection): Promise<void> {
+export async function prepareReload(options: ReloadOptions, inspection: Inspection): Promise<void> {
   if (!inspection.unsyncedSetting) return;
   const { site, setup, mountPoints } = options;
   const storage = await setup.wait(sharedStorage(mountPoints, site.copied));

@@ -144,7 +144,7 @@ export class ServiceAgent extends BaseAgent<typeof serviceSchema> {
         const { problem } = await this.#installations.of(action.parameters).renew();
         if (problem !== undefined) return problem;
         const inspection = await this.#service.inspect(this.#sites.of(action), setup);
-        await prepareReload(this.#sites.dataOptions(action, setup), inspection);
+        await prepareReload(this.#sites.reloadOptions(action, setup), inspection);
         return OK;
       });
       if (status !== 0) return failed('RELOAD_FAILED', detail);

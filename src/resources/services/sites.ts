@@ -20,7 +20,7 @@ import {
   type ServiceAction,
   storageOf,
 } from './action.ts';
-import type { DataOptions } from './data-directory.ts';
+import type { DataOptions, ReloadOptions } from './data-directory.ts';
 import type { Installations } from './installations.ts';
 import type { Subject } from './outside-servers.ts';
 import { type Service, type Site, UNPRIVILEGED } from './port.ts';
@@ -129,15 +129,23 @@ export class Sites {
     };
   }
 
+  reloadOptions(action: ServiceAction, setup: Setup): ReloadOptions {
+    return {
+      site: this.of(action),
+      setup,
+      mountPoints: homesOf(action),
+      log: (line) => this.#log(`${action.name} of ${action.group}: ${line}`),
+    };
+  }
+
   dataOptions(action: ServiceAction, setup: Setup): DataOptions {
     return {
       ...this.stampOptions(action, setup),
+      ...this.reloadOptions(action, setup),
       node: action.node,
-      mountPoints: homesOf(action),
       followsPrograms: followsPrograms(action),
       needsSyncMount: MANIFESTS.get(action.type)?.service?.needsSyncMount ?? false,
       names: { service: action.name, storage: storageOf(action) },
-      log: (line) => this.#log(`${action.name} of ${action.group}: ${line}`),
       record: () => recordOf(action),
       commit: (record) => recordsOf(action).commit(action.name, record, action.signal),
       restartFinding: () => recordsOf(action).restartFinding(action.name),

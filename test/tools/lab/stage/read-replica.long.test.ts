@@ -33,6 +33,13 @@ it('a proxy beside the database neither restarts it nor gives it the option `syn
   expect(await stage.ok(1, 'findmnt -no OPTIONS /srv/db')).not.toContain('sync');
 });
 
+it('a reload that adds uploads adds the option', async () => {
+  await stage.ok(1, "echo 'location /uploads/ { dav_methods PUT; }' > /srv/db/nginx/server.conf");
+  await stage.ok(2, 'holdfast reload db nginx');
+  expect(await stage.ok(1, 'findmnt -no OPTIONS /srv/db')).toContain('sync');
+  await expect.poll(() => stage.log(1), SOON).toContain('which dav_methods needs');
+});
+
 it('a healthy replica raises no alert', async () => {
   const file = parse(blockUnder(HEADING, 'yaml'));
   file.groups[0].resources[0] = await stage.disk(1);
