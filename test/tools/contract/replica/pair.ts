@@ -27,6 +27,8 @@ type Options = {
   readonly diskSize?: string;
 };
 
+/** The rules of initdb admit no other machine, which the monitor would report. */
+const ADMIT = 'echo host shop shop all scram-sha-256 >> $data/pg_hba.conf';
 /** The first data, as a user brings them. */
 const BRING = `initdb -N --locale=C --wal-segsize=1 --auth-local=peer --auth-host=scram-sha-256 $data
 echo "$1" >> $data/postgresql.conf`;
@@ -59,7 +61,10 @@ export async function alone(build: Build, options: Options = {}): Promise<Pair> 
   }
   if (settings !== undefined || prepare !== undefined) {
     await first.asRoot('install -d -o $user -m 700 $data');
-    await first.shell(`${BRING}; ${prepare ?? ''}`, (settings ?? '').replaceAll('$shared', shared));
+    await first.shell(
+      `${BRING}; ${ADMIT}; ${prepare ?? ''}`,
+      (settings ?? '').replaceAll('$shared', shared),
+    );
   }
   const pair = new Pair(first, second, shared);
   await pair.start();
