@@ -9,17 +9,20 @@ type Prediction = {
   readonly after: ClusterState;
   /** Where each group would run in the end; null: nowhere. */
   readonly owners: Readonly<Record<GroupId, NodeId | null>>;
+  /** The warning of the node on which a group would run. Null: it has none. */
+  readonly warningFor: (group: GroupState) => string | null;
   readonly hasSteps: boolean;
 };
 
 const FATES = [
   'would not be served',
+  'may not be served, because the next owner has a warning',
   'would be served again after an unplanned outage',
   'would be served again after a planned interruption',
   'would be stopped on purpose',
   'would start',
 ] as const;
-const [DOWN, FAILED_OVER, MOVED, STOPPED, STARTED] = FATES;
+const [DOWN, DOUBTFUL, FAILED_OVER, MOVED, STOPPED, STARTED] = FATES;
 const MOST_NAMED = 3;
 
 export function summaryOf(prediction: Prediction): string {
@@ -38,11 +41,12 @@ export function summaryOf(prediction: Prediction): string {
 }
 
 /** Null: the group would stay where it is. */
-function fateOf({ before, after, owners }: Prediction, group: GroupState) {
+function fateOf({ before, after, owners, warningFor }: Prediction, group: GroupState) {
   const name = group.definition.group;
   if (owners[name] === null) return modeOf(after, group) === 'standby' ? STOPPED : DOWN;
   const earlier = groupOf(before, name);
   if (earlier?.epoch === group.epoch) return null;
+  if (warningFor(group) !== null) return DOUBTFUL;
   if (earlier?.owner === null) return STARTED;
   const hasFailed = group.failures.some(({ epoch }) => epoch === earlier?.epoch);
   return group.reason === 'failover' || hasFailed ? FAILED_OVER : MOVED;

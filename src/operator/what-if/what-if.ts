@@ -15,7 +15,7 @@ import { mapValues } from '../../lib/map.ts';
 import { failure, type Result, success } from '../../lib/result.ts';
 import { GroupAges, type GroupAgesAt } from '../../planner/group-ages.ts';
 import { canMove, type MoveRefused } from '../../planner/move.ts';
-import { candidatesFor } from '../../planner/placement.ts';
+import { candidatesFor, warningAbout } from '../../planner/placement.ts';
 import { type PlannerOutput, plan, type Waiting } from '../../planner/planner.ts';
 import {
   maxPreflightAgeMs,
@@ -153,6 +153,7 @@ function unfold(snapshot: ClusterSnapshot, start: Supposed): Omit<WhatIf, 'noQuo
       before: snapshot.state,
       after: state,
       owners,
+      warningFor: (group) => group.owner && warningAbout(snapshot.view, group, group.owner),
       hasSteps: steps.length > 0,
     }),
     steps,

@@ -26,10 +26,14 @@ const MOST_FILES = 1_000;
 const MOST_DEPTH = 16;
 /** Of a larger file, only the size counts. */
 const MOST_BYTES = 1 << 30;
-const MOST_ENVIRONMENT_BYTES = 65_536;
+const MOST_TEXT_BYTES = 65_536;
 const CHUNK_BYTES = 1 << 18;
 /** A reboot empties these, and a resource may fill them as it starts. */
 const VOLATILE = ['/run', '/dev', '/proc', '/sys'];
+
+/** Each node may have its own key and certificate, or an empty file until a resource creates them (RFC 7468). */
+const TLS_FILE = /^$|(^|\n)-----BEGIN /;
+const NOT_COMPARED = '';
 
 export type Reading = {
   /** Sorted by path. What is missing, unreadable or no regular file is left out. */
@@ -38,6 +42,7 @@ export type Reading = {
   readonly unread: string | null;
 };
 
+type Use = 'environment' | 'service' | 'other';
 type Known = { readonly stamp: string; readonly digest: string };
 type Walk = {
   readonly listing: Listing;
@@ -60,6 +65,7 @@ export class Fingerprints {
     for (const path of listing.paths) await this.#visit(walk, path, 0).catch(() => undefined);
     this.#known = walk.found;
     const files = [...walk.found.values()]
+      .filter(({ digest }) => digest !== NOT_COMPARED)
       .map(({ stamp: _, ...fingerprint }) => fingerprint)
       .sort((a, b) => (a.path < b.path ? -1 : 1));
     return { files, unread: walk.unread };
@@ -79,10 +85,10 @@ export class Fingerprints {
         await this.#visit(walk, join(path, name), depth + 1).catch(() => undefined);
     }
     if (!facts.isFile()) return;
-    const isEnvironment = walk.listing.environments.includes(path);
-    const stamp = `${stampOf(facts)} ${isEnvironment}`;
+    const use = useOf(walk.listing, path);
+    const stamp = `${stampOf(facts)} ${use}`;
     const known = this.#known.get(path);
-    const digest = known?.stamp === stamp ? known.digest : await digestOf(path, isEnvironment);
+    const digest = known?.stamp === stamp ? known.digest : await digestOf(path, use);
     const built = OF_PACKAGES.test(real) && { builtMs: Math.floor(facts.mtimeMs) };
     walk.found.set(path, { path, digest, stamp, ...built });
   }
@@ -94,12 +100,17 @@ const withoutLinks = (path: string): Promise<string> => trustedPath(path).catch(
 const stampOf = ({ dev, ino, size, mtimeMs, ctimeMs }: Stats): string =>
   [dev, ino, size, mtimeMs, ctimeMs].join(' ');
 
-async function digestOf(path: string, isEnvironment: boolean): Promise<string> {
+function useOf({ environments, ofServices }: Listing, path: string): Use {
+  if (environments.includes(path)) return 'environment';
+  return ofServices.includes(path) ? 'service' : 'other';
+}
+
+async function digestOf(path: string, use: Use): Promise<string> {
   await using file = await pin(path, { followsUsersLinks: true });
+  const text = use === 'other' ? '' : await readPinned(file, MOST_TEXT_BYTES);
+  if (use === 'service' && TLS_FILE.test(text)) return NOT_COMPARED;
   const hash = createHash('sha256');
-  const variables = isEnvironment
-    ? variablesInText(await readPinned(file, MOST_ENVIRONMENT_BYTES))
-    : null;
+  const variables = use === 'environment' ? variablesInText(text) : null;
   if (variables?.ok) hash.update(JSON.stringify(Object.entries(variables.value).sort()));
   else if (file.facts.size > MOST_BYTES) hash.update(String(file.facts.size));
   else for await (const chunk of chunksOf(file)) hash.update(chunk);

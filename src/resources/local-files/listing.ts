@@ -1,8 +1,10 @@
 /** Names the local files that a group depends on. It reads none of them. */
 import { createHash } from 'node:crypto';
+import { join } from 'node:path';
 import type { ResourceDefinition } from '../../cluster/definition.ts';
 import { valuesByNode } from '../../cluster/parameters.ts';
 import type { GroupState } from '../../cluster/state.ts';
+import { isWithin } from '../../linux/mounts.ts';
 import type { ResourceAgent } from '../agent.ts';
 
 export type Listing = {
@@ -10,6 +12,8 @@ export type Listing = {
   readonly paths: readonly string[];
   /** Those of `paths` of which only the variables count, and not their order or the comments. */
   readonly environments: readonly string[];
+  /** Those of `paths` that only the settings of a service name. A TLS file among them does not count. */
+  readonly ofServices: readonly string[];
   /** Nothing in these places is compared: they move with the group, or are meant to differ. */
   readonly except: readonly string[];
 };
@@ -19,8 +23,6 @@ const EXCEPT = '!';
 
 /** A file that belongs to a package, and changes with its upgrades. */
 export const OF_PACKAGES = /^\/(usr\/(?!local\/)|lib|s?bin\/)/;
-/** Each machine makes these for itself: Debian's default key, and the list of trusted authorities. */
-const OF_THE_MACHINE = /^\/etc\/(ssl|pki)\/.*(snakeoil|ca-certificates|ca-bundle|ca-trust)/;
 
 type Group = Pick<GroupState, 'definition' | 'revision' | 'serviceData'>;
 
@@ -52,9 +54,14 @@ export function listingOf(
   const keys = resources.flatMap((resource) => commonValue(resource, 'key-file'));
   const wanted = named.filter((path) => !path.startsWith(EXCEPT));
   const excepted = named.flatMap((path) => (path.startsWith(EXCEPT) ? path.slice(1) : []));
+  const declared = [...environments, ...keys, ...found, ...wanted];
+  const ofServices = readByServices(group).filter(
+    (path) => !declared.some((other) => isWithin(path, join(other, '.'))),
+  );
   return {
-    paths: [...new Set([...environments, ...keys, ...readByServices(group), ...found, ...wanted])],
+    paths: [...new Set([...declared, ...ofServices])],
     environments,
+    ofServices,
     except: [...moving, ...excepted],
   };
 }
@@ -65,7 +72,7 @@ function readByServices({ serviceData = [] }: Group): readonly string[] {
     .flatMap(({ expected }) => (expected.kind === 'recorded' && expected.record.needs) || [])
     .filter(({ kind, rights }) => kind === 'file' && rights?.includes('w') === false)
     .map(({ name }) => name)
-    .filter((path) => !OF_PACKAGES.test(path) && !OF_THE_MACHINE.test(path));
+    .filter((path) => !OF_PACKAGES.test(path));
 }
 
 /** A parameter that is written `per-node` names a file that is meant to differ. */

@@ -51,6 +51,14 @@ describe('the first line of a plan', () => {
     expect(whatIf(snapshot(), texts)).toMatchObject({ value: { summary } });
   });
 
+  test('does not promise a service on a node that has a warning', () => {
+    const preflight = [{ group: 'db', eligible: true, code: 'FILES_DIFFER', ageMs: 100 }];
+    const warned = { ...seen, n1: alive({ ...runs(1), eligible: [] }), n3: alive({ preflight }) };
+    expect(whatIf(snapshot(both, warned), ['n2 dies'])).toMatchObject({
+      value: { summary: 'db may not be served, because the next owner has a warning' },
+    });
+  });
+
   test('names a group that no node can take, and its dead owner does not count as its place', () => {
     const unfit = { ...seen, n1: alive({ ...runs(1), eligible: [] }), n3: alive({ eligible: [] }) };
     expect(whatIf(snapshot(both, unfit), ['n2 dies'])).toMatchObject({

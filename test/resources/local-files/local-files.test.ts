@@ -22,10 +22,11 @@ function aMachine() {
       mkdirSync(dirname(at(path)), { recursive: true });
       writeFileSync(at(path), text);
     },
-    read: ({ paths = [], environments = [], except = [] }: Partial<Listing>) =>
+    read: ({ paths = [], environments = [], ofServices = [], except = [] }: Partial<Listing>) =>
       fingerprints.read({
         paths: paths.map(at),
         environments: environments.map(at),
+        ofServices: ofServices.map(at),
         except: except.map(at),
       }),
   };
@@ -39,7 +40,7 @@ describe('the listing', () => {
       ['/srv/web'],
     );
 
-  it("has what a service only reads, but no file of a package and not the machine's default key", () => {
+  it('has what a service only reads, but no file of a package', () => {
     const file = (name: string, rights: string) =>
       ({ kind: 'file', name, rights, of: '' }) as const;
     const needs = [
@@ -47,7 +48,6 @@ describe('the listing', () => {
       file('/var/log/db.log', 'w'),
       file('/bin/cp', 'rx'),
       file('/usr/local/bin/archive', 'rx'),
-      file('/etc/ssl/private/ssl-cert-snakeoil.key', 'r'),
     ];
     const expected = { kind: 'recorded', record: { needs } } as unknown as ExpectedData;
     const serviceData = [{ resource: 'db', type: 'mariadb', expected }];
@@ -64,6 +64,7 @@ describe('the listing', () => {
     expect(listing(luks, { ...app, files: ['/etc/app', '!/etc/app/own'] })).toEqual({
       paths: ['/env', '/key', '/agent', '/etc/app'],
       environments: ['/env'],
+      ofServices: [],
       except: ['/srv/web', '/etc/app/own'],
     });
   });
@@ -109,6 +110,18 @@ describe('the fingerprints', () => {
     expect(await digestOf('\uFEFF# new\r\nB="2"\r\nA=1')).toBe(clean);
     expect(await digestOf('A=1\nB=33\n')).not.toBe(clean);
     expect(await digestOf('B=2\nA=1\n', [])).not.toBe(await digestOf('A=1\nB=2\n\n', []));
+  });
+
+  it("leave out a service's TLS files, unless `files` names them", async () => {
+    const { at, write, read } = aMachine();
+    write('tls.crt', '# the shop\n-----BEGIN CERTIFICATE-----\n');
+    write('placeholder', '');
+    write('table-keys', '1;a7addd9adea9978f\n');
+    const paths = ['placeholder', 'table-keys', 'tls.crt'];
+    expect((await read({ paths, ofServices: paths })).files).toMatchObject([
+      { path: at('table-keys') },
+    ]);
+    expect((await read({ paths })).files).toHaveLength(3);
   });
 
   it('end at a link that leads in a circle, and say where', async () => {
