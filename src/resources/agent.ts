@@ -241,6 +241,7 @@ export type ResourceAgent = {
   /**
    * Services and containers: whether it would start again. RESTART_UNSAFE: it would not, and the log is told.
    * SERVICE_PORT_DIFFERS: it would ignore a new port in its settings.
+   * SERVICE_NEEDS_SYNC: it would accept uploads that a power loss can undo.
    */
   checkNextStart?(definition: ResourceDefinition, context: ActionContext): Promise<Outcome>;
   /** Makes the running resource read its settings again, as an operator has asked. It must not end the resource. */

@@ -96,11 +96,11 @@ async function refusalOfServices(
       const subject = `${resource.name} of ${name}`;
       const next =
         wanted?.resources.find((successor) => successor.name === resource.name) ?? resource;
-      if (
-        code === 'SERVICE_PORT_DIFFERS' &&
-        next.parameters['port'] === resource.parameters['port']
-      )
-        return `${subject}: ${code}: ${detail}`;
+      const isUnremedied =
+        (code === 'SERVICE_PORT_DIFFERS' &&
+          next.parameters['port'] === resource.parameters['port']) ||
+        (code === 'SERVICE_NEEDS_SYNC' && countSynced(wanted) <= countSynced(group.definition));
+      if (isUnremedied) return `${subject}: ${code}: ${detail}`;
       return code === 'RESTART_UNSAFE' ? `${subject} would not survive a restart: ${detail}` : [];
     });
   const [refusal] = (await Promise.all(checks)).flat();
@@ -111,6 +111,11 @@ async function refusalOfServices(
   };
   await runtime.until(isCommitted, COMMIT_WITHIN_MS);
   return clipped(refusal);
+}
+
+function countSynced(definition: GroupDefinition | undefined): number {
+  const options = definition?.resources.map(({ parameters }) => [parameters['options']].flat());
+  return options?.filter((list) => list.includes('sync')).length ?? 0;
 }
 
 /**

@@ -46,6 +46,11 @@ export const SERVERS = {
     cause: 'the service runs, but its settings admit no client from another machine',
     remedy: 'change the setting that the message names; see docs/service-data.md',
   },
+  SERVICE_NEEDS_SYNC: {
+    cause: "the service's settings accept uploads, which a power loss could undo on this mount",
+    remedy: 'add `sync` to the `options` of the file system, and apply that; it restarts the group',
+    lasts: true,
+  },
   SERVICE_PORT_DIFFERS: {
     cause: "the service's own settings name another port than its resource",
     remedy:

@@ -42,7 +42,13 @@ import {
 } from './restart-finding.ts';
 import { DRAFT, type Setup, setupFailure, unsuitable } from './setup.ts';
 import { committedSeal, identify, isStampDue, renewStamp, type StampOptions } from './stamp.ts';
-import { addSyncOption, refuseBtrfs, requireSyncOption, type SyncNeed } from './sync-mount.ts';
+import {
+  addSyncOption,
+  refuseBtrfs,
+  refuseUnsyncedXfs,
+  requireSyncOption,
+  type SyncNeed,
+} from './sync-mount.ts';
 
 /** Any other error, such as a command that cannot run, says nothing about a start on another node. */
 const ABOUT_THE_DATA = /^(SERVICE_|PATH_NOT_TRUSTED)/;
@@ -124,6 +130,7 @@ export async function prepareData<T>(
   settings.catch(() => {});
   const inspection = await inspect(options, directory.storage, origin);
   if (isFromOutside) await refuseOtherPort(inspection.settings.port, site);
+  if (origin === 'any-or-none') refuseUnsyncedXfs(inspection);
   // Clients wait, so this runs beside the launch. If it fails, the first audit makes the record.
   recordStart(inspection.settings, site).catch(() => {});
   if (directory.found.kind === 'marked')
@@ -202,7 +209,7 @@ export async function withdrawRepairedFinding(options: DataOptions): Promise<voi
 /**
  * Why the running service would not start again, by a check that begins now. The cluster keeps it. Null: no reason.
  *
- * @throws HoldfastError SERVICE_PORT_DIFFERS
+ * @throws HoldfastError SERVICE_PORT_DIFFERS or SERVICE_NEEDS_SYNC, which a restart with another definition remedies
  */
 export async function findingOfNextStart(options: DataOptions): Promise<string | null> {
   let finding: string | null = null;
@@ -216,9 +223,10 @@ export async function findingOfNextStart(options: DataOptions): Promise<string |
       if (finding === null) throw error;
     },
   );
-  if (checked && finding === null)
-    await refuseChangedPort(checked.inspection.settings, options.site);
-  return finding;
+  if (!checked || finding !== null) return finding;
+  await refuseChangedPort(checked.inspection.settings, options.site);
+  refuseUnsyncedXfs(checked.inspection);
+  return null;
 }
 
 /**

@@ -5,6 +5,7 @@
  * During a start, each change is a command in the application's cgroup. So it freezes and ends with the lease,
  * and its output is in the application's log. A step that fails throws SERVICE_SETUP_FAILED.
  */
+
 import { randomBytes } from 'node:crypto';
 import type { Stats } from 'node:fs';
 import { basename, dirname } from 'node:path';
@@ -17,6 +18,7 @@ import { gnuProgram, syncCommand } from '../../linux/process/portable-commands.t
 import { type Completion, type RunOptions, run } from '../../linux/process/run.ts';
 import type { Command } from '../programs/application/agent.ts';
 import { LONGEST_START_MS } from '../programs/start-progress.ts';
+import { withoutUnparsed } from './unparsed.ts';
 
 export const randomPassword = (): string => randomBytes(16).toString('hex');
 
@@ -40,6 +42,8 @@ find "$0" -mindepth 1 -depth '(' -type d -o -links 1 ')' -execdir "$chown" -h "$
 
 /** As PostgreSQL and nginx print them. With them, each check would commit the same fault as a new finding. */
 const TIME_AND_PID = /^\d{4}\D\d\d\D\d\d [\d:.]+ (?:\S+ \[\d+\] )?|\b\d+#\d+: /gm;
+/** PostgreSQL names the file and the line too. */
+const SYNTAX_ERROR = /near token .*/g;
 
 export class Setup {
   readonly #command: Command | null;
@@ -215,9 +219,8 @@ function outputOf(argv: readonly string[], { status, stdout, stderr }: Completio
   if (status === 0) return stdout.trim();
   // setpriv and a shell end with this status if the program is missing on this node.
   if (status === 127) throw new HoldfastError('COMMAND_NOT_FOUND', { program: argv[0] ?? '' });
-  throw setupFailure(
-    `${basename(argv[0] ?? '')} ended with status ${status}: ${stderr.replace(TIME_AND_PID, '').trim()}`,
-  );
+  const message = stderr.replace(TIME_AND_PID, '').replace(SYNTAX_ERROR, withoutUnparsed).trim();
+  throw setupFailure(`${basename(argv[0] ?? '')} ended with status ${status}: ${message}`);
 }
 
 export const setupFailure = (detail: string) =>

@@ -47,6 +47,20 @@ export async function addSyncOption(
   return refusals;
 }
 
+/**
+ * For a start that an operator orders. Only a new mount protects the uploads on XFS, and that needs another definition.
+ *
+ * @throws HoldfastError SERVICE_NEEDS_SYNC
+ */
+export function refuseUnsyncedXfs({ syncMounts, unsyncedSetting }: SyncNeed): void {
+  const unsynced = syncMounts.find(
+    ({ type, superOptions }) => type === 'xfs' && !superOptions.includes('wsync'),
+  );
+  if (!unsyncedSetting || unsynced === undefined) return;
+  const detail = `${unsyncedSetting} needs the mount option sync on ${unsynced.directory}`;
+  throw new HoldfastError('SERVICE_NEEDS_SYNC', { detail });
+}
+
 /** @throws HoldfastError SERVICE_DATA_UNSUITABLE */
 export function requireSyncOption(
   { syncMounts, unsyncedSetting }: SyncNeed,

@@ -24,7 +24,8 @@ export const mysqlChanges = (client: string, plugin: string, option: string): Ch
   otherPort: 'port=7000',
   prepare: `${client} --no-defaults -S $run/socket -e "install plugin ${plugin} soname '${plugin}.so'"`,
   faults: [
-    ['max_conections=500', /unknown variable 'max_conections'$/],
+    ['max_conections=500', /unknown variable 'max_conections \.\.\.'$/],
+    ['report_password: Hunter2', /^(?!.*Hunter2).*report.password/s],
     ['max_connections=lots', /'lots' to 'max_connections'/],
     ['innodb_flush_method=quick', /innodb.flush.method/],
     ['character-set-server=klingon', /Character set 'klingon'/],
@@ -45,6 +46,8 @@ export const redisChanges = (cli: string): Changes => ({
   otherPort: 'port 7000',
   faults: [
     ['requirpass secret', />>> 'requirpass \.\.\.' \w/],
+    ['masterauth=Hunter2', /^(?!.*Hunter2).*masterauth/s],
+    ['user alice on Hunter2', /^(?!.*Hunter2).*(user|ACL)/s],
     ['maxmemory plenty', /line 2 >>> 'maxmemory ...'/],
     ['include /nowhere.conf', /nowhere.conf/],
     ['loadmodule /nowhere.so', /nowhere.so/],
@@ -64,6 +67,9 @@ export const POSTGRESQL_CHANGES: Changes = {
   otherPort: 'port = 7000',
   faults: [
     ['shared_bufers = 1GB', /shared_bufers.*postgresql.conf" line \d+/s],
+    ['primary_conninfo = password Hunter2', /^(?!.*Hunter2).*line \d+/s],
+    ["logging_collector = on\nlog_directory = '/var/log/nowhere'", /log_directory: .* is missing/],
+    ["logging_collector = on\nlog_directory = '/etc'", /postgres cannot write to \/etc/],
     ['wal_level = minimal', /max_wal_senders/],
     ['max_connections = 2', /superuser_reserved_connections/],
     ["shared_preload_libraries = '$libdir/nowhere'", /nowhere/],

@@ -73,6 +73,22 @@ it.each([
   expect(await complaint()).toMatchObject({ status: 190, detail, isRestartUnsafe: false });
 });
 
+it('on XFS, a planned restart and a first start with uploads are refused too', async () => {
+  const { act, shell } = await runningProxy('xfs');
+  await shell(ADD_UPLOADS);
+  expect(await act('checkNextStart')).toMatchObject({ code: 'SERVICE_NEEDS_SYNC' });
+  await act('stop');
+
+  const brought = await prepareService('nginx', {
+    service,
+    fstype: 'xfs',
+    mountOption: 'defaults',
+  });
+  await brought.shell(`mkdir -p $data/www; echo 'dav_methods PUT;' > $data/server.conf`);
+  for (const attempt of ['first', 'second'])
+    expect(await brought.act('start'), attempt).toMatchObject({ code: 'SERVICE_NEEDS_SYNC' });
+});
+
 it('XFS that was mounted with the option keeps an upload', async () => {
   const { act, shell, uploadAndLosePower } = await runningProxy('xfs', 'sync');
   await shell(ADD_UPLOADS);

@@ -21,7 +21,7 @@ import { contextOf, resource } from './definitions.ts';
 import { type FilesystemType, LoopDisk } from './loop-disk.ts';
 import { MemoryDataRecords } from './memory-data-records.ts';
 
-type Verb = 'preflight' | 'start' | 'monitor' | 'reload' | 'stop' | 'kill';
+type Verb = 'checkNextStart' | 'preflight' | 'start' | 'monitor' | 'reload' | 'stop' | 'kill';
 
 type Options = {
   /** Default: the type's own. */

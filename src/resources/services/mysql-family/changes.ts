@@ -12,6 +12,7 @@ import { portsIn } from '../own-port.ts';
 import type { Settings, Site } from '../port.ts';
 import type { Setup } from '../setup.ts';
 import { runTrial } from '../trial.ts';
+import { withoutUnparsed } from '../unparsed.ts';
 import { client } from './client.ts';
 import type { Dialect } from './dialect.ts';
 import { commandOf, enforcedOn, lastValue, type Option } from './options.ts';
@@ -45,6 +46,7 @@ const UNKNOWN_NAME = /(?<=^ERROR 12(?:86|98) [^:]*: ).*/m;
 const COPY_SETTINGS = String.raw`sed -E '/^\s*loose/!s/^\s*([-a-z_]+\.[-a-z_]+\s*(=|$))/loose-\1/' \
   "$data/my.cnf" > my.cnf`;
 const OF_COMPONENT = /unknown variable '[\w-]+\./;
+const OF_UNPARSED = /(unknown (variable|option)|ambiguous option|too many arguments).*/i;
 const TIME_AND_LEVEL = /^\d{4}-\d\d-\d\d[ T\d:.Z+-]+(\[[\w-]+\] )+(Buffered error: )?/;
 const PRINT_UNREADABLE = 'for path; do [ -r "$path" ] || printf "%s\\0" "$path"; done';
 
@@ -109,7 +111,7 @@ export function complaintsIn(stderr: string, hasFailed: boolean): readonly strin
     line
       .replace(TIME_AND_LEVEL, '')
       .replace(/^\S*(mariadbd|mysqld): /, '')
-      .replace(/(?<=unknown variable '[^=']*)=.*/, "'"),
+      .replace(OF_UNPARSED, withoutUnparsed),
   );
   return [...new Set(complaints)];
 }

@@ -1,9 +1,11 @@
 /** The user's `my.cnf`, and the options that Holdfast puts on the command line. */
+
 import { isAbsolute } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { LocalAccess, Site } from '../port.ts';
 import { overridden } from '../remarks.ts';
 import type { Setup } from '../setup.ts';
+import { MALFORMED } from '../unparsed.ts';
 import type { Dialect } from './dialect.ts';
 
 /** The name is in lower case, with dashes. The value of an option without one is empty. */
@@ -24,9 +26,11 @@ export async function optionsOf(
     throw new HoldfastError('SERVICE_DATA_MISSING', { detail: `${file} is missing` });
   }
   const printed = await setup.output(server.path, `--defaults-file=${file}`, '--print-defaults');
-  return printed.split(/\s--/).flatMap((option) => {
-    const [, name, value = ''] = /^(?:loose[-_])?([\w-]+)(?:=(.*))?$/.exec(option) ?? [];
-    return name === undefined ? [] : [{ name: name.replaceAll('_', '-').toLowerCase(), value }];
+  const [_heading, ...options] = printed.split(/\s--/);
+  return options.map((option) => {
+    const match = /^(?:loose[-_])?([\w.-]+)(?:=(.*))?$/.exec(option);
+    const [, name = MALFORMED, value = match === null ? option : ''] = match ?? [];
+    return { name: name.replaceAll('_', '-').toLowerCase(), value };
   });
 }
 

@@ -17,6 +17,7 @@ import { runTrial } from '../trial.ts';
 import { psql } from './psql.ts';
 import { settingOf, settingsFilesOf } from './settings.ts';
 import { allIncludes, isSet, type SettingsFiles } from './settings-files.ts';
+import { nextPaths } from './usage.ts';
 
 /** The first version that computes `shared_memory_size`. */
 const FIRST_WITH_TRIAL = 15;
@@ -28,6 +29,14 @@ const READ_FILES = 'select count(*) from pg_file_settings';
 const LOADED_MS = `select 'loaded', ceil(extract(epoch from pg_conf_load_time()) * 1000)::bigint::text
   union all select case when pending_restart and source <> 'command line' then 'pending' else 'settled' end, lower(name)
   from pg_settings where context = 'postmaster' or source = 'command line'`;
+
+/** A value whose first directory does not exist may be a password that only looks like a path. */
+const STATE_OF_PATHS = `for path; do top=\${path#/}
+  if [ -w "$path" ] || [ ! -d "/\${top%%/*}" ]; then state=usable
+  elif [ -e "$path" ]; then state=read-only
+  elif [ -w "$(dirname "$path")" ]; then state=usable; else state=missing; fi
+  printf '%s\\0' $state
+done`;
 
 export function settingsOf(site: Site, setup: Setup): Settings {
   let files: Promise<SettingsFiles> | undefined;
@@ -41,7 +50,10 @@ export function settingsOf(site: Site, setup: Setup): Settings {
       lines ??= filesNow().then((found) => linesOf(found, site, setup));
       return lines;
     },
-    check: () => check(site, setup),
+    async check() {
+      const complaints = await check(site, setup);
+      return complaints.length > 0 ? complaints : await unusablePaths(site, setup);
+    },
     untaken: async (changed, current) => untaken(changed, await filesNow(), site, current),
     port: {
       setting: 'port',
@@ -114,6 +126,21 @@ async function check(site: Site, setup: Setup): Promise<readonly string[]> {
       .join(' ')
       .replace(/^(FATAL|\S*postgres): +/, ''),
   ];
+}
+
+/** The check ends before the server opens its log, or the files of an extension. */
+async function unusablePaths(site: Site, setup: Setup): Promise<readonly string[]> {
+  const named = await nextPaths(site, setup);
+  if (named.length === 0) return [];
+  const paths = named.map(({ path }) => path);
+  const states = await setup.list('sh', '-c', STATE_OF_PATHS, 'sh', ...paths);
+  const user = site.account.name;
+  return named.flatMap(({ name, path }, at) => {
+    if (states[at] === 'missing')
+      return `${name}: ${path} is missing, and ${user} cannot create it`;
+    const isClosed = states[at] === 'read-only' && name.endsWith('log_directory');
+    return isClosed ? `${name}: ${user} cannot write to ${path}` : [];
+  });
 }
 
 /** The server knows what needs a restart. It has any other change if it has read its files since. */

@@ -41,9 +41,12 @@ const PENDING_ON_STANDBY = `select coalesce((select pg_wal_lsn_diff(pg_current_w
 /** It has a row, after a pause, only while the standby has much to replay. */
 const PAUSE_IF_BEHIND = `select true, pg_sleep(0.2) from pg_stat_replication
   where usename = '${ROLE}' and sync_state = 'sync' and pg_current_wal_flush_lsn() - replay_lsn > ${NEAR_BYTES}`;
-/** A line that only cannot match, such as hostssl without TLS, also has an error. But it keeps its type. */
-const FAULTY_LOGIN = `select format('pg_hba.conf, line %s: %s', line_number, error) from pg_hba_file_rules
-  where type is null`;
+/**
+ * A line that only cannot match, such as hostssl without TLS, also has an error. But it keeps its type.
+ * An option without a name may be the rest of a password with a blank.
+ */
+const FAULTY_LOGIN = `select format('pg_hba.conf, line %s: %s', line_number,
+    regexp_replace(error, '(name=value format):.*', '\\1')) from pg_hba_file_rules where type is null`;
 /** Only plain names count, and only where the server would look for them in its own directory alone. */
 const MISSING_PRELOAD = `select format('%s names %s, which is not installed', wanted.name, library)
   from (select distinct on (1) lower(name) as name, setting from pg_file_settings

@@ -11,6 +11,7 @@ import type { OwnPort, Settings, Site } from '../port.ts';
 import type { RestartVerdict } from '../restart-finding.ts';
 import { type Setup, setupFailure } from '../setup.ts';
 import { runTrial } from '../trial.ts';
+import { withoutUnparsed } from '../unparsed.ts';
 import { type RedisFiles, tlsOnlyPort } from './files.ts';
 import { redisTool } from './installed.ts';
 import { ENFORCED } from './settings.ts';
@@ -19,8 +20,8 @@ const NO_SNAPSHOT = 'holdfast-trial';
 const HAS_REACHED_DATA = /Wrong signature|error loading the DB/i;
 /** `1234:M 01 Jan 2026 12:00:00.000 # ` */
 const PID_AND_TIME = /^\d+:\w .*? [#*.-] /;
-/** Redis quotes the whole line, which may have a password. */
-const ARGUMENTS = /(?<=>>> '\S+)\s.*/;
+/** Redis quotes a faulty line, or a faulty rule of a user. */
+const OF_UNPARSED = />>>|\buser\b|\bACL\b|\boperation\b/i;
 const UNITS = { b: 1, k: 1e3, kb: 2 ** 10, m: 1e6, mb: 2 ** 20, g: 1e9, gb: 2 ** 30 };
 /** The command line overrides these. The lines of an included file count by themselves. */
 const WITHOUT_EFFECT = [
@@ -106,7 +107,8 @@ export function complaintsIn(output: string): readonly string[] {
   if (HAS_REACHED_DATA.test(output)) return [];
   const lines = output
     .split('\n')
-    .map((line) => line.replace(PID_AND_TIME, '').replace(ARGUMENTS, " ...'").trim())
+    .map((line) => line.replace(PID_AND_TIME, '').trim())
+    .map((line) => (OF_UNPARSED.test(line) ? withoutUnparsed(line) : line))
     .filter(
       (line) =>
         line !== '' &&

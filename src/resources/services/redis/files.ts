@@ -1,9 +1,11 @@
 /** The files and settings of Redis. It cannot print them without a start, so this module reads them as Redis does. */
+
 import { resolve } from 'node:path';
 import { type Entry, expandIncludes } from '../includes.ts';
 import type { Place, Site } from '../port.ts';
 import type { Setting } from '../setting-paths.ts';
 import type { Setup } from '../setup.ts';
+import { MALFORMED } from '../unparsed.ts';
 
 /** The names are relative to the service's directory. */
 export type RedisFiles = {
@@ -25,7 +27,8 @@ export type RedisFiles = {
   readonly includes: readonly string[];
 };
 
-const SETTING = /^[ \t]*["']?([\w-]+)["']?[ \t]+(["']?)(.*?)\2[ \t]*$/gm;
+const SETTING = /^[ \t]*["']?([\w.-]+)["']?[ \t]+(["']?)(.*?)\2[ \t]*$/;
+const NO_COMMENT = /^[ \t]*[^#\s].*/gm;
 /** Prints the files that match the pattern $1, which may be relative to the directory $0. */
 const PRINT = 'cd "$0" && IFS= && sed -s -e "" -- $1';
 
@@ -50,13 +53,12 @@ export async function filesOf({ directory }: Site, setup: Setup): Promise<RedisF
 }
 
 function entriesIn(text: string): readonly Entry<Setting>[] {
-  return [...text.matchAll(SETTING)].flatMap(
-    ([, spelling = '', , value = '']): Entry<Setting>[] => {
-      const name = spelling.toLowerCase().replace(/^slaveof$/, 'replicaof');
-      const setting = { kind: 'content', content: [name, value] } as const;
-      return name === 'include' ? [setting, { kind: 'include', path: value }] : [setting];
-    },
-  );
+  return (text.match(NO_COMMENT) ?? []).flatMap((line): Entry<Setting>[] => {
+    const [, spelling = MALFORMED, , value = line] = SETTING.exec(line) ?? [];
+    const name = spelling.toLowerCase().replace(/^slaveof$/, 'replicaof');
+    const setting = { kind: 'content', content: [name, value] } as const;
+    return name === 'include' ? [setting, { kind: 'include', path: value }] : [setting];
+  });
 }
 
 /** The files that a start reads besides `redis.conf`. TLS files are left out, because each node may have its own. */

@@ -32,7 +32,7 @@ test('a misspelt option stops a move, and a correct one is a pending restart', a
   await stage.apply([await withService()]);
   await stage.served('db', 1);
   const move = await stage.run(1, `echo max_conections=500 >> ${settings}; holdfast move db node2`);
-  expect(move.output).toMatch(/RESTART_UNSAFE.*unknown variable 'max_conections'/s);
+  expect(move.output).toMatch(/RESTART_UNSAFE.*unknown variable 'max_conections \.\.\.'/s);
   await stage.served('db', 1);
 
   await stage.ok(1, `sed -i s/conections/connections/ ${settings}`);
