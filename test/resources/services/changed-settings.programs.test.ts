@@ -56,6 +56,13 @@ it('PostgreSQL refuses settings that its slots contradict', async () => {
   );
 });
 
+it('a missing path with which PostgreSQL starts stops nothing, also under an earlier release', async () => {
+  const { shell, agent, definition, context } = await serving('postgresql');
+  await shell(`rm $run+settings
+    printf '%s\\n' "krb_server_keyfile = '/etc/no/keytab'" 'logging_collector = on' >> $data/postgresql.conf`);
+  expect(await agent.checkNextStart(definition, context)).toMatchObject({ status: 0 });
+});
+
 it('the port in the settings of data that move in must be that of the resource', async () => {
   const { shell, act, expectRefusal } = await prepareService('redis');
   await shell(`install -d -o redis -g redis $data; cd $data

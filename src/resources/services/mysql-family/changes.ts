@@ -4,7 +4,7 @@
  * Their own check parses each option, but opens no file and no table. So the paths among the changed options are looked
  * up here, and the running server is asked about the names that only it knows.
  */
-import { dirname, isAbsolute, resolve } from 'node:path';
+import { isAbsolute, resolve } from 'node:path';
 import { findKeyFault } from '../certificate.ts';
 import { plainValue } from '../changed-settings.ts';
 import { lackOfMemory } from '../memory.ts';
@@ -13,6 +13,7 @@ import type { Settings, Site } from '../port.ts';
 import type { Setup } from '../setup.ts';
 import { runTrial } from '../trial.ts';
 import { withoutUnparsed } from '../unparsed.ts';
+import { type PathUse, unusablePaths } from '../usable-paths.ts';
 import { client } from './client.ts';
 import type { Dialect } from './dialect.ts';
 import { commandOf, enforcedOn, lastValue, type Option } from './options.ts';
@@ -33,8 +34,8 @@ const OVERRIDDEN = ['log-error', 'socket', 'bind-address', 'user'];
 const DISPENSABLE = /-log-file$|^(base|lc-messages-|plugin-|character-sets-)dir$/;
 /** The value of any other option may be a password that only looks like a path. */
 const NAMES_PATH = /(dir|directory|path|file|filename|log|index|bin)$|^ssl-/;
-/** The server creates any other path itself, if its directory exists. */
-const READ_PATH = /dir(ectory)?$|^ssl-|^init-file$/;
+/** The relative value of any other option that names a directory, or is about TLS, need not be a path. */
+const OF_DATA_DIRECTORY = /^(ssl-(ca|cert|key)|init-file|tmpdir)$/;
 /** The variables of a session that take the same names as these options. */
 const OF_SESSION: Readonly<Record<string, string>> = {
   'default-storage-engine': 'default_storage_engine',
@@ -48,7 +49,6 @@ const COPY_SETTINGS = String.raw`sed -E '/^\s*loose/!s/^\s*([-a-z_]+\.[-a-z_]+\s
 const OF_COMPONENT = /unknown variable '[\w-]+\./;
 const OF_UNPARSED = /(unknown (variable|option)|ambiguous option|too many arguments).*/i;
 const TIME_AND_LEVEL = /^\d{4}-\d\d-\d\d[ T\d:.Z+-]+(\[[\w-]+\] )+(Buffered error: )?/;
-const PRINT_UNREADABLE = 'for path; do [ -r "$path" ] || printf "%s\\0" "$path"; done';
 
 export function settingsOf(
   dialect: Dialect,
@@ -116,6 +116,11 @@ export function complaintsIn(stderr: string, hasFailed: boolean): readonly strin
   return [...new Set(complaints)];
 }
 
+function useOf(option: string): PathUse['use'] {
+  if (/^ssl-|^init-file$/.test(option)) return 'read';
+  return /dir(ectory)?$/.test(option) ? 'write' : 'create';
+}
+
 async function missingFiles(reading: Reading, changed: readonly string[]) {
   const { dialect, site, setup, options } = reading;
   const needsKey = !dialect.startsWithoutKey && keyFilesIn(options);
@@ -123,18 +128,13 @@ async function missingFiles(reading: Reading, changed: readonly string[]) {
     if (!NAMES_PATH.test(name) || DISPENSABLE.test(name)) return [];
     if (name.startsWith('ssl-') && !needsKey) return [];
     const values = lastValue(options, name)?.match(/[^:;]+/g) ?? [];
-    const isFile = /^(ssl-(ca|cert|key)|init-file)$/.test(name);
+    const use = useOf(name);
     return values
-      .filter((value) => isFile || isAbsolute(value))
-      .map((value) => resolve(site.directory, value))
-      .map((path) => ({ name, path: READ_PATH.test(name) ? path : dirname(path) }));
+      .filter((value) => isAbsolute(value) || use === 'create' || OF_DATA_DIRECTORY.test(name))
+      .map((value) => ({ name, use, path: resolve(site.directory, value) }));
   });
   if (wanted.length === 0) return [];
-  const paths = wanted.map(({ path }) => path);
-  const unreadable = await setup.list('sh', '-c', PRINT_UNREADABLE, 'sh', ...paths);
-  const missing = wanted
-    .filter(({ path }) => unreadable.includes(path))
-    .map(({ name, path }) => `${name}: ${path} is missing, or ${site.account.name} cannot read it`);
+  const missing = await unusablePaths(wanted, site, setup);
   if (missing.length > 0 || !needsKey || !changed.some((name) => name.startsWith('ssl-')))
     return missing;
   return (await findKeyFault(site, setup, needsKey)) ?? [];

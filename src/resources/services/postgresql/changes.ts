@@ -14,10 +14,10 @@ import { portsIn } from '../own-port.ts';
 import type { Settings, Site } from '../port.ts';
 import type { Setup } from '../setup.ts';
 import { runTrial } from '../trial.ts';
+import { unusablePaths } from '../usable-paths.ts';
 import { psql } from './psql.ts';
 import { settingOf, settingsFilesOf } from './settings.ts';
 import { allIncludes, isSet, type SettingsFiles } from './settings-files.ts';
-import { nextPaths } from './usage.ts';
 
 /** The first version that computes `shared_memory_size`. */
 const FIRST_WITH_TRIAL = 15;
@@ -29,14 +29,6 @@ const READ_FILES = 'select count(*) from pg_file_settings';
 const LOADED_MS = `select 'loaded', ceil(extract(epoch from pg_conf_load_time()) * 1000)::bigint::text
   union all select case when pending_restart and source <> 'command line' then 'pending' else 'settled' end, lower(name)
   from pg_settings where context = 'postmaster' or source = 'command line'`;
-
-/** A value whose first directory does not exist may be a password that only looks like a path. */
-const STATE_OF_PATHS = `for path; do top=\${path#/}
-  if [ -w "$path" ] || [ ! -d "/\${top%%/*}" ]; then state=usable
-  elif [ -e "$path" ]; then state=read-only
-  elif [ -w "$(dirname "$path")" ]; then state=usable; else state=missing; fi
-  printf '%s\\0' $state
-done`;
 
 export function settingsOf(site: Site, setup: Setup): Settings {
   let files: Promise<SettingsFiles> | undefined;
@@ -52,7 +44,7 @@ export function settingsOf(site: Site, setup: Setup): Settings {
     },
     async check() {
       const complaints = await check(site, setup);
-      return complaints.length > 0 ? complaints : await unusablePaths(site, setup);
+      return complaints.length > 0 ? complaints : await checkLog(site, setup);
     },
     untaken: async (changed, current) => untaken(changed, await filesNow(), site, current),
     port: {
@@ -128,19 +120,12 @@ async function check(site: Site, setup: Setup): Promise<readonly string[]> {
   ];
 }
 
-/** The check ends before the server opens its log, or the files of an extension. */
-async function unusablePaths(site: Site, setup: Setup): Promise<readonly string[]> {
-  const named = await nextPaths(site, setup);
-  if (named.length === 0) return [];
-  const paths = named.map(({ path }) => path);
-  const states = await setup.list('sh', '-c', STATE_OF_PATHS, 'sh', ...paths);
-  const user = site.account.name;
-  return named.flatMap(({ name, path }, at) => {
-    if (states[at] === 'missing')
-      return `${name}: ${path} is missing, and ${user} cannot create it`;
-    const isClosed = states[at] === 'read-only' && name.endsWith('log_directory');
-    return isClosed ? `${name}: ${user} cannot write to ${path}` : [];
-  });
+/** The server opens its log after all that the check covers, and does not start without it. */
+async function checkLog(site: Site, setup: Setup): Promise<readonly string[]> {
+  if ((await settingOf('logging_collector', site, setup)) !== 'on') return [];
+  const name = 'log_directory';
+  const path = resolve(site.directory, await settingOf(name, site, setup));
+  return await unusablePaths([{ name, path, use: 'create-writable' }], site, setup);
 }
 
 /** The server knows what needs a restart. It has any other change if it has read its files since. */

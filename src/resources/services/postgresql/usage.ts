@@ -111,14 +111,6 @@ export async function usage(site: Site, setup: Setup): Promise<Usage | null> {
   return { needs: all.flatMap(needsIn), paths, collations, unread };
 }
 
-/** The settings in use whose next value is one absolute path. Empty if the server turns the question away. */
-export async function nextPaths(site: Site, setup: Setup) {
-  const query = `with next as (${NEXT_SETTINGS}), files as (${OF_FILES})
-    select name, setting, '' from files
-    where setting ~ '^/[^%$*:, ]+$' and name !~ 'command$' and not (${UNUSED})`;
-  return ((await rowsOf(query, site, setup)) ?? []).map(([name, path]) => ({ name, path }));
-}
-
 const libraryOf = (file: string) => library(file.replace(/^\$libdir\//, ''));
 const localeOf = (name: string) =>
   BUILT_IN_LOCALES.includes(name) ? [] : [{ kind: 'locale', name } as const];
