@@ -9,6 +9,9 @@ import type { CreatedPath } from './created-paths.ts';
 
 export type Setting = readonly [name: string, value: string];
 
+/** The name of a line that Holdfast cannot read. Such a line is a change too, so the server's own check gets it. */
+export const MALFORMED = 'other';
+
 export type NamedPath = {
   /** Absolute, or the name of a program in PATH. */
   readonly path: string;

@@ -10,6 +10,7 @@ import { randomBytes } from 'node:crypto';
 import type { Stats } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
+import { hideUnparsed } from '../../lib/secrets.ts';
 import { abortable } from '../../linux/deadline.ts';
 import { lstat, rm, writeFile } from '../../linux/files.ts';
 import { areHardLinksProtected } from '../../linux/host/path-walk.ts';
@@ -18,7 +19,6 @@ import { gnuProgram, syncCommand } from '../../linux/process/portable-commands.t
 import { type Completion, type RunOptions, run } from '../../linux/process/run.ts';
 import type { Command } from '../programs/application/agent.ts';
 import { LONGEST_START_MS } from '../programs/start-progress.ts';
-import { withoutUnparsed } from './unparsed.ts';
 
 export const randomPassword = (): string => randomBytes(16).toString('hex');
 
@@ -42,8 +42,6 @@ find "$0" -mindepth 1 -depth '(' -type d -o -links 1 ')' -execdir "$chown" -h "$
 
 /** As PostgreSQL and nginx print them. With them, each check would commit the same fault as a new finding. */
 const TIME_AND_PID = /^\d{4}\D\d\d\D\d\d [\d:.]+ (?:\S+ \[\d+\] )?|\b\d+#\d+: /gm;
-/** PostgreSQL names the file and the line too. */
-const SYNTAX_ERROR = /near token .*/g;
 
 export class Setup {
   readonly #command: Command | null;
@@ -219,7 +217,7 @@ function outputOf(argv: readonly string[], { status, stdout, stderr }: Completio
   if (status === 0) return stdout.trim();
   // setpriv and a shell end with this status if the program is missing on this node.
   if (status === 127) throw new HoldfastError('COMMAND_NOT_FOUND', { program: argv[0] ?? '' });
-  const message = stderr.replace(TIME_AND_PID, '').replace(SYNTAX_ERROR, withoutUnparsed).trim();
+  const message = hideUnparsed(stderr).replace(TIME_AND_PID, '').trim();
   throw setupFailure(`${basename(argv[0] ?? '')} ended with status ${status}: ${message}`);
 }
 

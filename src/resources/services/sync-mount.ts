@@ -56,7 +56,9 @@ export function refuseUnsyncedXfs({ syncMounts, unsyncedSetting }: SyncNeed): vo
   const unsynced = syncMounts.find(
     ({ type, superOptions }) => type === 'xfs' && !superOptions.includes('wsync'),
   );
-  if (!unsyncedSetting || unsynced === undefined) return;
+  // That a module stores something is only a guess, so it gets the monitor's warning.
+  if (!unsyncedSetting || unsyncedSetting.startsWith('the module') || unsynced === undefined)
+    return;
   const detail = `${unsyncedSetting} needs the mount option sync on ${unsynced.directory}`;
   throw new HoldfastError('SERVICE_NEEDS_SYNC', { detail });
 }

@@ -4,7 +4,9 @@
  * Their own check parses each option, but opens no file and no table. So the paths among the changed options are looked
  * up here, and the running server is asked about the names that only it knows.
  */
+
 import { isAbsolute, resolve } from 'node:path';
+import { hideUnparsed } from '../../../lib/secrets.ts';
 import { findKeyFault } from '../certificate.ts';
 import { plainValue } from '../changed-settings.ts';
 import { lackOfMemory } from '../memory.ts';
@@ -12,7 +14,6 @@ import { portsIn } from '../own-port.ts';
 import type { Settings, Site } from '../port.ts';
 import type { Setup } from '../setup.ts';
 import { runTrial } from '../trial.ts';
-import { withoutUnparsed } from '../unparsed.ts';
 import { type PathUse, unusablePaths } from '../usable-paths.ts';
 import { client } from './client.ts';
 import type { Dialect } from './dialect.ts';
@@ -31,7 +32,7 @@ const POOL = 'innodb-buffer-pool-size';
 /** The command line has these too, besides those of `enforcedOn`. */
 const OVERRIDDEN = ['log-error', 'socket', 'bind-address', 'user'];
 /** The server starts without these. */
-const DISPENSABLE = /-log-file$|^(base|lc-messages-|plugin-|character-sets-)dir$/;
+const DISPENSABLE = /-log-file$|-pool-filename$|^(base|lc-messages-|plugin-|character-sets-)dir$/;
 /** The value of any other option may be a password that only looks like a path. */
 const NAMES_PATH = /(dir|directory|path|file|filename|log|index|bin)$|^ssl-/;
 /** The relative value of any other option that names a directory, or is about TLS, need not be a path. */
@@ -47,7 +48,6 @@ const UNKNOWN_NAME = /(?<=^ERROR 12(?:86|98) [^:]*: ).*/m;
 const COPY_SETTINGS = String.raw`sed -E '/^\s*loose/!s/^\s*([-a-z_]+\.[-a-z_]+\s*(=|$))/loose-\1/' \
   "$data/my.cnf" > my.cnf`;
 const OF_COMPONENT = /unknown variable '[\w-]+\./;
-const OF_UNPARSED = /(unknown (variable|option)|ambiguous option|too many arguments).*/i;
 const TIME_AND_LEVEL = /^\d{4}-\d\d-\d\d[ T\d:.Z+-]+(\[[\w-]+\] )+(Buffered error: )?/;
 
 export function settingsOf(
@@ -105,20 +105,19 @@ async function askParser(reading: Reading): Promise<readonly string[]> {
 export function complaintsIn(stderr: string, hasFailed: boolean): readonly string[] {
   if (!hasFailed && !stderr.includes('Parsing options for plugin')) return [];
   if (OF_COMPONENT.test(stderr)) return [];
-  const lines = stderr.split('\n').filter((line) => line !== '' && !/Aborting$/.test(line));
+  const lines = hideUnparsed(stderr)
+    .split('\n')
+    .filter((line) => line !== '' && !/Aborting$/.test(line));
   const errors = lines.filter((line) => !/\[(Warning|Note|System)\]|^Warning:/.test(line));
   const complaints = (errors.length > 0 ? errors : lines.slice(-1)).map((line) =>
-    line
-      .replace(TIME_AND_LEVEL, '')
-      .replace(/^\S*(mariadbd|mysqld): /, '')
-      .replace(OF_UNPARSED, withoutUnparsed),
+    line.replace(TIME_AND_LEVEL, '').replace(/^\S*(mariadbd|mysqld): /, ''),
   );
   return [...new Set(complaints)];
 }
 
 function useOf(option: string): PathUse['use'] {
   if (/^ssl-|^init-file$/.test(option)) return 'read';
-  return /dir(ectory)?$/.test(option) ? 'write' : 'create';
+  return /dir(ectory|-path)?$/.test(option) ? 'write' : 'create';
 }
 
 async function missingFiles(reading: Reading, changed: readonly string[]) {

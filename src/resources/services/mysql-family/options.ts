@@ -4,8 +4,8 @@ import { isAbsolute } from 'node:path';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { LocalAccess, Site } from '../port.ts';
 import { overridden } from '../remarks.ts';
+import { MALFORMED } from '../setting-paths.ts';
 import type { Setup } from '../setup.ts';
-import { MALFORMED } from '../unparsed.ts';
 import type { Dialect } from './dialect.ts';
 
 /** The name is in lower case, with dashes. The value of an option without one is empty. */

@@ -4,6 +4,7 @@
  * Redis has no option that checks its settings. So a second server starts with them, without a TCP port. It reads its
  * users, modules and TLS files before its data, and then exits, because its snapshot is a file of text.
  */
+import { hideUnparsed } from '../../../lib/secrets.ts';
 import { findKeyFault, moveWithData } from '../certificate.ts';
 import { plainValue } from '../changed-settings.ts';
 import { portsIn } from '../own-port.ts';
@@ -11,7 +12,6 @@ import type { OwnPort, Settings, Site } from '../port.ts';
 import type { RestartVerdict } from '../restart-finding.ts';
 import { type Setup, setupFailure } from '../setup.ts';
 import { runTrial } from '../trial.ts';
-import { withoutUnparsed } from '../unparsed.ts';
 import { type RedisFiles, tlsOnlyPort } from './files.ts';
 import { redisTool } from './installed.ts';
 import { ENFORCED } from './settings.ts';
@@ -20,8 +20,6 @@ const NO_SNAPSHOT = 'holdfast-trial';
 const HAS_REACHED_DATA = /Wrong signature|error loading the DB/i;
 /** `1234:M 01 Jan 2026 12:00:00.000 # ` */
 const PID_AND_TIME = /^\d+:\w .*? [#*.-] /;
-/** Redis quotes a faulty line, or a faulty rule of a user. */
-const OF_UNPARSED = />>>|\buser\b|\bACL\b|\boperation\b/i;
 const UNITS = { b: 1, k: 1e3, kb: 2 ** 10, m: 1e6, mb: 2 ** 20, g: 1e9, gb: 2 ** 30 };
 /** The command line overrides these. The lines of an included file count by themselves. */
 const WITHOUT_EFFECT = [
@@ -105,10 +103,9 @@ async function askSecondServer(site: Site, files: RedisFiles, setup: Setup) {
 
 export function complaintsIn(output: string): readonly string[] {
   if (HAS_REACHED_DATA.test(output)) return [];
-  const lines = output
+  const lines = hideUnparsed(output)
     .split('\n')
     .map((line) => line.replace(PID_AND_TIME, '').trim())
-    .map((line) => (OF_UNPARSED.test(line) ? withoutUnparsed(line) : line))
     .filter(
       (line) =>
         line !== '' &&

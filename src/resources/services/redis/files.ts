@@ -4,8 +4,8 @@ import { resolve } from 'node:path';
 import { type Entry, expandIncludes } from '../includes.ts';
 import type { Place, Site } from '../port.ts';
 import type { Setting } from '../setting-paths.ts';
+import { MALFORMED } from '../setting-paths.ts';
 import type { Setup } from '../setup.ts';
-import { MALFORMED } from '../unparsed.ts';
 
 /** The names are relative to the service's directory. */
 export type RedisFiles = {
