@@ -7,13 +7,13 @@ import type { Outcome } from '../../resources/agent.ts';
 /** The limit of that field in a heartbeat. */
 const LONGEST = 255;
 
-/** One line. It leaves out the code and its general meaning, which every reader can add. */
+/** One line. It leaves out the general meaning of the code, which every reader can add. */
 export function causeOf({
   code,
   detail,
   missing,
 }: Pick<Outcome, 'code' | 'detail' | 'missing'>): string {
-  const general = code !== null && isProblemCode(code) ? `${code}: ${PROBLEMS[code].cause}` : null;
+  const general = code !== null && isProblemCode(code) ? PROBLEMS[code].cause : null;
   const facts =
     general !== null && detail.startsWith(general)
       ? detail.slice(general.length).replace(/^ \((.*)\)$/s, '$1')

@@ -96,6 +96,9 @@ export class Questions {
     if (this.#files !== undefined && isAboutFiles(question))
       return await this.#files.answer(question).catch((error) => failed(messageOf(error)));
     if (inspect === undefined) return failed('it answers no questions');
+    // It blocks no thread, and must not crowd out the other check of the same move.
+    if (question.kind === 'fresh-verdicts')
+      return await inspect(question).catch((error) => failed(messageOf(error)));
     const key = JSON.stringify(question);
     if (this.#answering.size >= MOST_AT_ONCE && !this.#answering.has(key))
       return failed('it is busy with other questions');
