@@ -113,7 +113,8 @@ directory. It also checks the disks and journals of each group, and for a volume
 and the port of the lock manager. A group that is not served counts as a failure. The checks that
 pass share one row; --json has their details. The exit status is 1 if a check fails.
 
---notify needs an administrator. Each receiver gets one message from each node, regardless of \`least\`.
+--notify needs an administrator. Each node sends one message to each receiver, regardless of
+\`least\`.
 
 To test a virtual MAC, the command sends a few frames from a second MAC address. A switch with port
 security may then shut the port down. For a mirror, the command loads the kernel modules, and reads

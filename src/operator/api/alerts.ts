@@ -317,8 +317,9 @@ function redundancyAlerts({ group, served, mode, upTo, mirrors = [] }: GroupStat
 }
 
 /** It also stands during the next restart, so that a monitoring system sees no gap. Each new text is told again. */
-function repairAlerts({ group, mode, repairs }: GroupStatus): Alert[] {
-  if (repairs === undefined || mode === 'standby') return [];
+function repairAlerts({ group, mode, served, failures, repairs }: GroupStatus): Alert[] {
+  // The critical alert about a group that has failed says more.
+  if (repairs === undefined || mode === 'standby' || (!served && failures.length > 0)) return [];
   const last = repairs.resource === null ? 'by a failover' : `for ${repairs.resource}`;
   const text = `${group} needs repeated repairs, last ${last}: ${repairs.code}`;
   const outlook = `${repairs.count} so far; a quiet hour or \`holdfast cleanup ${group}\` ends this warning`;

@@ -101,9 +101,11 @@ test('a group that is down fails the check, but not that of another group', asyn
   await expect.poll(() => type('status', GROUP, '--check'), POLLING).toMatchObject({ status: 0 });
 });
 
+const MISTYPED = 'naa.60014050000000000000000000000bad';
+
 test.each([
   ['program', { type: 'application', command: ['/bin/ngnix'] }, 'COMMAND_NOT_FOUND (/bin/ngnix)'],
-  ['disk', { type: 'disk', identity: 'naa.60014050000000000000000000000bad' }, 'DISK_NOT_FOUND'],
+  ['disk', { type: 'disk', identity: MISTYPED }, `DISK_NOT_FOUND (identity=${MISTYPED})`],
 ])('apply does not wait for a mistyped %s', async (name, resource, cause) => {
   const { status, stderr } = await apply(name, resource);
   expect(status, stderr).toBe(EXIT.refused);

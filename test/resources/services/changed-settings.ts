@@ -33,7 +33,6 @@ export const mysqlChanges = (client: string, plugin: string, option: string): Ch
     ['default-time-zone=Mars/Olympus', /Mars\/Olympus/],
     ['tmpdir=/nowhere', /tmpdir: \/nowhere is missing/],
     ['tmpdir=/etc', /tmpdir: \w+ cannot write to \/etc/],
-    ['innodb_undo_directory=/etc', /innodb-undo-directory: \w+ cannot write/],
     ['tmpdir=nowhere', /tmpdir: .*nowhere is missing/],
     ['log_bin_index=nowhere/b.index', /log-bin-index: .*b.index is missing/],
     ['[mysqld', /my.cnf at line \d+/],
