@@ -71,7 +71,7 @@ it('without restarts, the failovers count', async () => {
   await crash('app', 10_000);
   expect(exitCodes()).toEqual([0, 0, 0]);
   await crash('app', 10_000);
-  expect(checks()[2]?.line).toContain('g needs repeated repairs, last for app');
+  expect(checks()[2]?.line).toContain('g needs repeated repairs, last by a failover');
 });
 
 it("an operator's restarts are no repairs", async () => {

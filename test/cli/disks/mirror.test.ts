@@ -47,6 +47,7 @@ function aCommandLine(
       owner: node,
       mode: 'online',
       served: resource === undefined,
+      resources: [],
     };
     return [{ ...shop, ...up, ...(resource && { upTo: { resource, isUp: true } }) }];
   };
