@@ -46,6 +46,7 @@ const CODES: Partial<Readonly<Record<ProblemCode, ExitCode>>> = {
   DASHBOARD_SETTINGS: EXIT.configuration,
   DASHBOARD_CERTIFICATE: EXIT.configuration,
   IMPORT_UNREADABLE: EXIT.configuration,
+  NOT_UTF8: EXIT.configuration,
   CONFIG_SYNTAX: EXIT.configuration,
   CONFIG_UNKNOWN_KEY: EXIT.configuration,
   CONFIG_INVALID: EXIT.configuration,

@@ -6,6 +6,11 @@ export const CONFIG = {
     cause: 'the configuration file cannot be read',
     remedy: 'correct the path of the file, or make the file readable for this user',
   },
+  NOT_UTF8: {
+    cause: 'the text is not UTF-8, and Holdfast reads no other encoding',
+    remedy:
+      'save it as UTF-8, or convert it: `file FILE` names its encoding, and `iconv -f LATIN1 -t UTF-8 FILE` or `iconv -f UTF-16 -t UTF-8 FILE` prints it in UTF-8',
+  },
   IMPORT_NOT_WRITTEN: {
     cause: 'the groups file cannot be created; the import never overwrites a file',
     remedy: 'name a new file in a writable directory with --output',
