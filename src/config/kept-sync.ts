@@ -2,12 +2,12 @@
  * Keeps the mount option `sync` below an nginx that has it already.
  *
  * Releases up to 0.3.0 added the option for every nginx, so the files of those groups do not name it. Without this
- * rule, an unchanged file would restart the group, and leave the uploads on XFS unprotected. `async` removes it.
+ * rule, an unchanged file would restart the group. `async` removes it.
  */
 import type { GroupDefinition, ResourceDefinition } from '../cluster/definition.ts';
-import { withNeeds } from '../cluster/dependencies.ts';
 import { MANIFESTS } from '../resources/manifests.ts';
-import { mountOptionsOf, mountsAround, withSyncOption } from './service-place.ts';
+import { homeIn, mountOptionsOf } from '../resources/service-mounts.ts';
+import { withSyncOption } from './service-place.ts';
 
 /** `committed` is undefined for a new group. */
 export function withKeptSyncOption(
@@ -32,6 +32,6 @@ export function withKeptSyncOption(
 function homesIn({ resources }: GroupDefinition): readonly ResourceDefinition[] {
   return resources
     .filter(({ type }) => MANIFESTS.get(type)?.service?.mayNeedSyncMount)
-    .flatMap((service) => mountsAround(service, withNeeds(resources, service.needs)).home ?? [])
+    .flatMap((service) => homeIn(resources, service) ?? [])
     .filter(({ type }) => type === 'filesystem');
 }

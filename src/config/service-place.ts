@@ -3,8 +3,8 @@ import type { ResourceDefinition } from '../cluster/definition.ts';
 import { withNeeds } from '../cluster/dependencies.ts';
 import { replicatedBelow } from '../cluster/mirror.ts';
 import { isReadReplica, READ_REPLICA } from '../cluster/read-replica.ts';
-import { isWithin } from '../linux/mounts.ts';
-import { classOf, MANIFESTS } from '../resources/manifests.ts';
+import { MANIFESTS } from '../resources/manifests.ts';
+import { mountOptionsOf, mountsAround, slowedBySync } from '../resources/service-mounts.ts';
 import { mountPointOf } from '../resources/storage/below.ts';
 import type { PlacedResource } from './resources.ts';
 import type { Source } from './source.ts';
@@ -34,10 +34,6 @@ export function fitServices(
   }));
 }
 
-export function mountOptionsOf({ parameters }: ResourceDefinition): readonly string[] {
-  return [parameters['options'] ?? []].flat().map(String);
-}
-
 export function withSyncOption(filesystem: ResourceDefinition): ResourceDefinition {
   const options = [...new Set([...mountOptionsOf(filesystem), 'sync'])];
   return { ...filesystem, parameters: { ...filesystem.parameters, options } };
@@ -58,13 +54,7 @@ function warnOfSharedMount(
 ): void {
   const mountPoint = mountPointOf(filesystem);
   if (mountPoint === null || mountOptionsOf(filesystem).includes('sync')) return;
-  const affected = all.filter((other) => {
-    const { service } = MANIFESTS.get(other.type) ?? {};
-    if (service === undefined)
-      return classOf(other) === 'application' && withNeeds(all, other.needs).includes(filesystem);
-    const isSyncing = !service.needsSyncMount && !service.mayNeedSyncMount;
-    return isSyncing && isWithin(String(other.parameters['directory']), mountPoint);
-  });
+  const affected = slowedBySync(filesystem, all);
   if (affected.length === 0) return;
   const names = affected.map(({ name }) => name).join(', ');
   source.warn(
@@ -72,16 +62,6 @@ function warnOfSharedMount(
     `${definition.name} adds the mount option \`sync\` to ${mountPoint}, which slows down the writes of ${names}`,
     `give ${definition.name} its own file system, or accept this with \`options: [sync]\` on ${filesystem.name}`,
   );
-}
-
-/** `mount` is the nearest one above the service's directory. `home` is the file system or the volume behind it. */
-export function mountsAround(service: ResourceDefinition, needed: readonly ResourceDefinition[]) {
-  const mount = needed.findLast((resource) => {
-    const point = mountPointOf(resource);
-    return point !== null && isWithin(String(service.parameters['directory']), point);
-  });
-  const bound = needed.find(({ name }) => name === mount?.parameters['filesystem']);
-  return { mount, home: bound ?? mount ?? needed.find(({ type }) => type === 'volume') };
 }
 
 /** The file system or the volume that holds the data of the service. */

@@ -109,10 +109,7 @@ export const RECIPES: ReadonlyMap<string, Recipe> = new Map(
       about: 'An nginx web server',
       write: ({ data }) => ({
         install: 'apt install nginx && systemctl disable --now nginx',
-        notes: [
-          `Put pages into ${data}/www, and settings into ${data}/server.conf.`,
-          'If it will accept uploads with `dav_methods`, add `options: [sync]` to the file system.',
-        ],
+        notes: [`Put pages into ${data}/www, and settings into ${data}/server.conf.`],
       }),
     },
     samba: {

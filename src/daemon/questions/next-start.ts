@@ -87,6 +87,10 @@ async function refusalOfServices(
   const log = { state: () => driver.replica.state, submit: runtime.submit.bind(runtime) };
   const dataRecords = dataRecordsOf(log, context);
   const running = resources.states().flatMap((slot) => (slot.state === 'started' ? slot.name : []));
+  // A new mount takes its own precautions (`resources/service-mounts.ts`).
+  const keepsMount = resources.definitions.some(
+    (resource) => resource.type === 'filesystem' && !names.includes(resource.name),
+  );
   const checks = resources.definitions
     .filter((resource) => names.includes(resource.name) && running.includes(resource.name))
     .map(async (resource) => {
@@ -99,7 +103,9 @@ async function refusalOfServices(
       const isUnremedied =
         (code === 'SERVICE_PORT_DIFFERS' &&
           next.parameters['port'] === resource.parameters['port']) ||
-        (code === 'SERVICE_NEEDS_SYNC' && countSynced(wanted) <= countSynced(group.definition));
+        (code === 'SERVICE_NEEDS_SYNC' &&
+          keepsMount &&
+          countSynced(wanted) <= countSynced(group.definition));
       if (isUnremedied) return `${subject}: ${code}: ${detail}`;
       return code === 'RESTART_UNSAFE' ? `${subject} would not survive a restart: ${detail}` : [];
     });

@@ -113,6 +113,11 @@ export function newestProcessesFirst(): readonly number[] {
   return newestFirst(pids, newestPid());
 }
 
+/** Those that its main thread has started, the oldest first. Empty if there is no such process. */
+export function childrenOf(pid: number | null): readonly number[] {
+  return (textOf(`/proc/${pid}/task/${pid}/children`).match(/\d+/g) ?? []).map(Number);
+}
+
 /** The id that the kernel has given out last. */
 export function newestPid(): number {
   return Number(textOf('/proc/loadavg').split(' ').at(-1));

@@ -63,6 +63,8 @@ export type DataOptions = StampOptions & {
   readonly followsPrograms: boolean;
   /** From the manifest, for a program that does not sync all that it acknowledges. */
   readonly needsSyncMount: boolean;
+  /** It gets that option without a proven need (`service-mounts.ts`). */
+  readonly syncsAsPrecaution: boolean;
   readonly names: ResourceNames;
   /** Writes a line about this resource into the daemon's log. */
   readonly log: (line: string) => void;
@@ -140,7 +142,9 @@ export async function prepareData<T>(
     await setup.asRoot.run(...syncArgv('file-system', ...options.mountPoints.map(onlyDirectory)));
   const own = await ownMark(options, directory.found);
   const record = expected.kind === 'recorded' ? expected.record : null;
-  await addSyncOption(inspection, options);
+  // An edit may have added this service to a file system that was mounted without it.
+  const isPrecaution = options.syncsAsPrecaution && inspection.syncMounts.length === 0;
+  await addSyncOption(isPrecaution ? { syncMounts: [directory.mount] } : inspection, options);
   await inspection.prepareLaunch?.({ followsLoss: own.loss !== undefined });
   await renewStamp(options, own).catch(async (error: unknown) => {
     if (!(error instanceof HoldfastError)) throw error;

@@ -5,6 +5,7 @@
  */
 import { constants } from '../../linux/files.ts';
 import { textOf } from '../../linux/kernel-files.ts';
+import { childrenOf } from '../../linux/process/process.ts';
 import { pidIn } from '../programs/application/pid-file.ts';
 import type { DataOptions } from './data-directory.ts';
 
@@ -27,8 +28,9 @@ export async function openFilesAt(
 ): Promise<readonly OpenFile[]> {
   if (prefixes.length === 0 || service.pidFile === undefined) return [];
   const main = await pidIn(service.pidFile(site));
-  const children = textOf(`/proc/${main}/task/${main}/children`).match(/\d+/g) ?? [];
-  const tables = [main, ...children.slice(0, MOST_CHILDREN)].map((pid) => `/proc/${pid}/fd/`);
+  const tables = [main, ...childrenOf(main).slice(0, MOST_CHILDREN)].map(
+    (pid) => `/proc/${pid}/fd/`,
+  );
   // The mode of such a link is that of the open file. A process may end meanwhile, so the status does not count.
   const isWritten = ['-type', 'l', '-perm', '-200', '-xtype', 'f', '!', '-lname', '* (deleted)'];
   const isOfData = ['-lname', `${site.directory}/*`];

@@ -216,7 +216,7 @@ export type Inspection = {
    */
   lockout?(setup: Setup): Promise<string | null>;
   /** Names a setting with which the server acknowledges writes that it has not synced (`sync-mount.ts`). */
-  readonly unsyncedSetting?: string | null;
+  readonly unsyncedSetting?: UnsyncedSetting | null;
   /** More places that hold no data, if finding them would delay a start. Only the monitor asks. */
   readPlaces?(): Promise<readonly Place[]>;
   /** More files or directories whose change needs an audit at once (`audit-pace.ts`). */
@@ -369,3 +369,6 @@ export const UNPRIVILEGED: UserAndGroup = { name: 'daemon', group: 'daemon' };
 export function as({ name, group }: UserAndGroup, ...argv: readonly string[]): readonly string[] {
   return ['setpriv', `--reuid=${name}`, `--regid=${group}`, '--clear-groups', ...argv];
 }
+
+/** A directive is known to store what clients send. Of a module, that is only a guess. */
+export type UnsyncedSetting = { readonly kind: 'directive' | 'module'; readonly name: string };

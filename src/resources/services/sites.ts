@@ -10,6 +10,7 @@ import { MANIFESTS } from '../manifests.ts';
 import { reused } from '../parameters.ts';
 import type { OwnLogic } from '../programs/application/agent.ts';
 import { pidIn } from '../programs/application/pid-file.ts';
+import { syncsAsPrecaution } from '../service-mounts.ts';
 import {
   followsPrograms,
   homesOf,
@@ -145,6 +146,7 @@ export class Sites {
       node: action.node,
       followsPrograms: followsPrograms(action),
       needsSyncMount: MANIFESTS.get(action.type)?.service?.needsSyncMount ?? false,
+      syncsAsPrecaution: syncsAsPrecaution(action.resources, action.name),
       names: { service: action.name, storage: storageOf(action) },
       record: () => recordOf(action),
       commit: (record) => recordsOf(action).commit(action.name, record, action.signal),

@@ -25,9 +25,10 @@ async function runningProxy(fstype: FilesystemType = 'ext4', mountOption = 'defa
     expect(await act(verb)).toMatchObject(WELL);
   const isSynced = async () => /\bsync\b/.test(await shell('findmnt -no FS-OPTIONS $disk'));
   const upload = () => shell(`echo kept | ${CURL} -T - http://$ip/uploads/file`);
-  const uploadAndLosePower = async () => {
+  const uploadAndLosePower = async (between?: () => Promise<unknown>) => {
     const succeeds = () => upload().then(Boolean, () => null);
     await until(async () => (await succeeds()) !== null, { what: 'nginx accepts an upload' });
+    await between?.();
     run.disk.cutPower('lost');
     await act('kill');
     run.disk.remount();
@@ -40,20 +41,29 @@ it.each(['ext4', 'xfs', 'btrfs'] as const)('a proxy leaves %s as it is', async (
   expect(await (await runningProxy(fstype)).isSynced()).toBe(false);
 });
 
-describe('an upload on ext4', () => {
+describe.each([
+  ['ext4', 'defaults'],
+  ['xfs', 'wsync'],
+] as const)('an upload on %s with %s', (fstype, mountOption) => {
   it.each([
     ['a reload', ':', ['reload']],
     ['a restart', ':', ['stop', 'start']],
     ['a reload by hand and the next monitor', BY_HAND, ['monitor']],
   ] as const)('survives a power loss after %s', async (_, script, verbs) => {
-    const { act, shell, uploadAndLosePower } = await runningProxy();
+    const { act, shell, uploadAndLosePower } = await runningProxy(fstype, mountOption);
     await shell(`${ADD_UPLOADS}; ${script}`);
     for (const verb of verbs) expect(await act(verb)).toMatchObject(WELL);
     expect(await uploadAndLosePower()).toBe('kept\n');
   });
 
+  it('that came before the next monitor is written by it', async () => {
+    const { act, shell, uploadAndLosePower } = await runningProxy(fstype, mountOption);
+    await shell(`${ADD_UPLOADS}; ${BY_HAND}`);
+    expect(await uploadAndLosePower(() => act('monitor'))).toBe('kept\n');
+  });
+
   it('would be lost if nobody had looked at the settings', async () => {
-    const { shell, uploadAndLosePower } = await runningProxy();
+    const { shell, uploadAndLosePower } = await runningProxy(fstype, mountOption);
     await shell(`${ADD_UPLOADS}; ${BY_HAND}`);
     expect(await uploadAndLosePower()).toBe('');
   });

@@ -3,8 +3,7 @@ import { isIP } from 'node:net';
 import { uptime } from 'node:os';
 import { dirname } from 'node:path';
 import { readFile } from '../../../linux/files.ts';
-import { textOf } from '../../../linux/kernel-files.ts';
-import { processStat } from '../../../linux/process/process.ts';
+import { childrenOf, processStat } from '../../../linux/process/process.ts';
 import { pidIn } from '../../programs/application/pid-file.ts';
 import { areUnchangedSince } from '../changed-settings.ts';
 import { addedAddress } from '../opening.ts';
@@ -59,12 +58,11 @@ export function portsOf(dump: string, ips: readonly string[]): readonly number[]
 
 /** A reload that succeeds replaces all children of the main process. Null: there is none. */
 async function lastLoadMs({ run }: Site): Promise<number | null> {
-  const main = await pidIn(`${run}/pid`);
   const startsMs: number[] = [];
-  for (const pid of textOf(`/proc/${main}/task/${main}/children`).match(/\d+/g) ?? []) {
+  for (const pid of childrenOf(await pidIn(`${run}/pid`))) {
     // A process may end at any moment.
     const title = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '');
-    const ticks = processStat(Number(pid))?.startTicks;
+    const ticks = processStat(pid)?.startTicks;
     if (ticks !== undefined && /^nginx: worker process(?! is shutting)/.test(title))
       startsMs.push(Date.now() - uptime() * 1_000 + (ticks + 2) * TICK_MS);
   }

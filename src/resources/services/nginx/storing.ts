@@ -7,6 +7,7 @@
  * Reference: nginx's manual, ngx_http_dav_module and `client_body_in_file_only`.
  */
 import { basename } from 'node:path';
+import type { UnsyncedSetting } from '../port.ts';
 import { directivesIn } from './places.ts';
 
 /** For each directive, the values with which it stores nothing. */
@@ -26,18 +27,19 @@ const HARMLESS_MODULE = new RegExp(`(^|_)(${HARMLESS_MODULES.replace(/\s+/g, '|'
  * @param dump what `nginx -T` prints
  * @param builtIn the modules that were compiled in, and may run foreign code
  */
-export function storingSetting(dump: string, builtIn: readonly string[]): string | null {
+export function storingSetting(dump: string, builtIn: readonly string[]): UnsyncedSetting | null {
   const modules = [...builtIn];
   for (const { words } of directivesIn(dump)) {
     const [name = '', ...values] = words;
     if (name === 'load_module') modules.push(...values);
     const harmless = STORING.get(name);
-    if (harmless && values.some((value) => !harmless.includes(value.toLowerCase()))) return name;
+    if (harmless && values.some((value) => !harmless.includes(value.toLowerCase())))
+      return { kind: 'directive', name };
   }
   const unknown = modules
     .map((path) => basename(path))
     .find((name) => !HARMLESS_MODULE.test(name.toLowerCase().replaceAll('-', '_')));
-  return unknown === undefined ? null : `the module ${unknown}`;
+  return unknown === undefined ? null : { kind: 'module', name: unknown };
 }
 
 /** The modules of other makers, and Perl. @param version what `nginx -V` prints */

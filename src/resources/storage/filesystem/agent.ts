@@ -40,6 +40,7 @@ import { OK, type Outcome } from '../../agent.ts';
 import { type Action, BaseAgent } from '../../base-agent.ts';
 import { besideContainers } from '../../container-volumes.ts';
 import { failed, notRunning } from '../../outcome.ts';
+import { precautionsFor } from '../../service-mounts.ts';
 import { deviceAt, liesOnMirror, resourceNamed, type StackOptions } from '../devices.ts';
 import type { Limit } from '../layer.ts';
 import { GIVES_UP_BARRIERS } from '../mount-options.ts';
@@ -156,8 +157,10 @@ export class FilesystemAgent extends BaseAgent<typeof filesystemSchema> {
     if ((await hiding) === null) await abortable(refreshCapacity(device, limit), action.signal);
     if (liesOnMirror(action)) await resetReadAhead(device);
     this.#mounted.set(wanted.directory, { source: device, number, directory, id: null });
+    const precautions = precautionsFor(action.resources, action.name, fstype);
+    const options = [...(wanted.options ?? []), ...precautions];
     const refusal = await withJournalInMemory(device, replay, this.#options.clock, () =>
-      mount({ device, type: fstype, options: wanted.options ?? [] }, mountPoint, limit),
+      mount({ device, type: fstype, options }, mountPoint, limit),
     );
     if (refusal !== null) {
       return (await this.#findCopy(action, uuid)) ?? failed('MOUNT_FAILED', refusal);
