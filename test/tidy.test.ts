@@ -361,6 +361,7 @@ const FOR_PEOPLE: readonly string[] = [
   'daemon/raft/replica.ts',
   'daemon/effects.ts',
   'operator/status/questions.ts',
+  'operator/orders/stale-changes.ts',
   'operator/status/derived-questions.ts',
   'operator/status/newest-entries.ts',
   ...['observe', 'status', 'volume-status', 'why-not-served'].map(

@@ -110,6 +110,9 @@ export const resourceVerbSchema = z.enum(['restart', 'reload']);
 export type ResourceVerb = z.infer<typeof resourceVerbSchema>;
 
 /** `apply` compares the expected epoch, so a command that was planned on an old state is harmless. */
+/** The group's `pendingCount`. Missing: any. */
+const expectedPending = counter.optional();
+
 const guard = { group: name, expectedEpoch: epoch };
 
 function kind<K extends string, S extends z.ZodRawShape>(word: K, shape: S) {
@@ -178,6 +181,7 @@ export const commandSchema = z.discriminatedUnion('kind', [
     definition: groupDefinitionSchema,
     /** 0: the group must not exist yet. */
     expectedRevision: counter,
+    expectedPending,
     by,
     /** Allows new resources for a group in use: the leader stops it, defines it, and starts it again. */
     whenDown: z.literal(true).optional(),
@@ -204,7 +208,7 @@ export const commandSchema = z.discriminatedUnion('kind', [
   // The owner cannot stop this optional resource. It gives the group up only after this entry, which keeps every
   // later owner from starting a second instance.
   kind('abandon', { ...guard, node: name, resource: name }),
-  kind('delete-group', { group: name, by }),
+  kind('delete-group', { group: name, expectedRevision: counter.optional(), expectedPending, by }),
   // Gives the group to a new owner, in the cluster's next epoch.
   kind('assign', {
     ...guard,
@@ -399,7 +403,7 @@ export const commandSchema = z.discriminatedUnion('kind', [
   kind('set-interconnect', { interconnect: name, addresses: table(name).nullable(), by }),
   kind('set-capacity', { node: name, capacity: table(finite).nullable(), by }),
   kind('define-volume', { definition: volumeDefinitionSchema, expectedRevision: counter, by }),
-  kind('delete-volume', { volume: name, by }),
+  kind('delete-volume', { volume: name, expectedRevision: counter.optional(), by }),
   kind('set-volume-mode', { volume: name, mode: modeSchema, by }),
   kind('offer-mount', { volume: name, revision: counter, node: name, ...offerFields }),
   // Each generation has one cause. `retry` keeps the members, and names one that has not recovered.

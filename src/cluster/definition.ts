@@ -87,6 +87,12 @@ export const volumeDefinitionSchema = fields({
 });
 export type VolumeDefinition = z.infer<typeof volumeDefinitionSchema>;
 
+const REVISION_RULE = 'expected a revision as `holdfast show` prints it, such as 3-9f2c41d07a6e';
+/** Tells which definition an edit is based on (`wanted/revisions.ts`). */
+export const revisionSchema = z
+  .string(REVISION_RULE)
+  .regex(/^[0-9]{1,15}-[0-9a-f]{12}$/, REVISION_RULE);
+
 export const MAX_MEMBER_NUMBER = 65_535;
 export const memberNumberSchema = z.int().min(1).max(MAX_MEMBER_NUMBER);
 

@@ -66,6 +66,12 @@ export const READ_REPLICA_LEVEL = 4;
 /** From this level on, the report of a stop names the holders of a file system that it has killed. */
 export const KILLED_LEVEL = 4;
 
+/**
+ * From this level on, a command can expect a group's pending definition, a deletion can expect a revision, and a group
+ * that is created again continues its revisions (`wanted/revisions.ts`).
+ */
+export const GUARD_LEVEL = 4;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'pin-image': CONTAINER_LEVEL,
 };
@@ -76,6 +82,7 @@ export function levelNeeded(command: Command): number {
   if (hasKeyDisposable(command) || 'renewsImages' in command) return CONTAINER_LEVEL;
   if (command.kind === 'set-witness' && command.address?.startsWith('disk:iqn.')) return WWID_LEVEL;
   if ('withRepairs' in command) return REPAIRS_LEVEL;
+  if (hasNewerGuard(command)) return GUARD_LEVEL;
   if ('killed' in command) return KILLED_LEVEL;
   if (namesReplicated(command)) return REPLICATED_LEVEL;
   if (namesReadReplica(command)) return READ_REPLICA_LEVEL;
@@ -83,6 +90,11 @@ export function levelNeeded(command: Command): number {
   if (namesEncryption(command)) return ENCRYPTION_LEVEL;
   if (command.kind !== 'set-level') return SINCE_LEVEL[command.kind] ?? olderLevelNeeded(command);
   return Math.max(FIRST_LEVEL, Math.min(command.level, FEATURE_LEVEL));
+}
+
+function hasNewerGuard(command: Command): boolean {
+  const isDeletion = command.kind === 'delete-group' || command.kind === 'delete-volume';
+  return 'expectedPending' in command || (isDeletion && 'expectedRevision' in command);
 }
 
 function namesReplicated(command: Command): boolean {

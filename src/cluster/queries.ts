@@ -142,6 +142,11 @@ export function revisionsOf(state: ClusterState, name: GroupId): readonly Revisi
   return [...(group?.revisions ?? []), { revision: last.revision, definition: last.definition }];
 }
 
+/** How many definitions have been pending in this revision. With the revision, it tells whether anybody has edited. */
+export function pendingCount({ pending }: GroupState): number {
+  return pending === null ? 0 : (pending.count ?? 1);
+}
+
 const counts = new WeakMap<ClusterState['groups'], number>();
 
 /** Counts once for each state, so a rule may ask for each group. */

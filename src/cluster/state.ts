@@ -250,7 +250,12 @@ export const groupStateSchema = fields({
   revisions: list(revisionSchema, REVISION_LIMIT),
   locationPreference: locationPreferenceSchema.nullable(),
   /** Replaces `definition` as soon as the group is down everywhere. */
-  pending: fields({ definition: groupDefinitionSchema, by: text }).nullable(),
+  pending: fields({
+    definition: groupDefinitionSchema,
+    by: text,
+    /** Only if it has replaced another pending definition; see `pendingCount`. */
+    count: counter.optional(),
+  }).nullable(),
   /** `definition` came while the group was in use, and no owner has reported yet that it works (`edit.ts`). */
   edit: fields({
     /** Their resources may still run, so their claims still count. */

@@ -59,6 +59,9 @@ export const DESCRIPTIONS: Readonly<Record<string, string>> = {
   number: 'Identifies the node in reservation keys. Never reuse it.',
   'peer-id': 'The public key of the node.',
   addresses: 'Where the node listens on each interconnect.',
+  revision: 'From `holdfast show`: `apply` refuses the file if this definition has changed since.',
+  revisions:
+    'From `holdfast show`: what the cluster had. `apply` deletes nothing that was created or changed since.',
   preferred: 'The nodes that should run the group, first choice first.',
   resources: 'The disks, addresses and programs that move together.',
   restarts: 'How often to restart locally before failing over. Default: 2 within 1min of serving.',

@@ -1,14 +1,20 @@
 /** Reads the file of `holdfast apply -f`: groups, volumes, capacities, timeouts, interconnects and addresses. */
 
 import { z } from 'zod';
-import type { GroupDefinition, VolumeDefinition } from '../cluster/definition.ts';
+import {
+  type GroupDefinition,
+  revisionSchema,
+  type VolumeDefinition,
+} from '../cluster/definition.ts';
 import type { Timeouts } from '../cluster/timing.ts';
+import type { Revisions } from '../cluster/wanted/revisions.ts';
 import type { WantedSettings } from '../cluster/wanted/settings.ts';
 import type { NodeId } from '../lib/ids.ts';
 import { endpoint, isUnspecific, name, parseEndpoint } from '../resources/values.ts';
 import { checkClaims } from './claims.ts';
 import { checkGroupCount, readGroups } from './groups.ts';
 import { checkNode, type Nodes } from './members.ts';
+import { revisionsIn } from './revisions.ts';
 import { fileSchema } from './schema.ts';
 import { readPart, valueAt } from './shape.ts';
 import { checkText, type Source } from './source.ts';
@@ -21,6 +27,7 @@ export type WantedGroups = WantedSettings & {
   readonly volumes?: readonly VolumeDefinition[] | undefined;
   readonly gone: readonly string[];
   readonly capacities: Readonly<Record<NodeId, Readonly<Record<string, number>>>>;
+  readonly revisions?: Revisions;
 };
 
 const memberAddress = endpoint.refine(
@@ -36,6 +43,7 @@ export const groupsFileSchema = z.strictObject({
   timeouts: fileSchema.shape.timeouts,
   interconnects: fileSchema.shape.interconnects.optional(),
   addresses: z.record(name, z.record(name, memberAddress)).optional(),
+  revisions: z.record(name, revisionSchema).optional(),
 });
 
 /** `nodes` and `timeouts` are the current ones. `wanted` is null if the file has an error. */
@@ -82,5 +90,13 @@ function read(source: Source, nodes: Nodes, current?: Timeouts): WantedGroups | 
   }
   const settings = { timeouts: readTimeouts(source, current), interconnects, addresses };
   checkGroupCount(source, groups.length);
-  return { groups, volumes, gone: part.delete, capacities: part.capacity, ...settings };
+  const revisions = revisionsIn(source.value, part.revisions);
+  return {
+    groups,
+    volumes,
+    gone: part.delete,
+    capacities: part.capacity,
+    ...settings,
+    ...(revisions && { revisions }),
+  };
 }

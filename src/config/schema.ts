@@ -1,7 +1,7 @@
 /** The keys of a configuration file. Unknown keys are refused. `resources/types.ts` has the parameters of resources. */
 
 import { z } from 'zod';
-import { memberNumberSchema } from '../cluster/definition.ts';
+import { memberNumberSchema, revisionSchema } from '../cluster/definition.ts';
 import { isWitnessAddress, WITNESS_RULE } from '../cluster/witness-address.ts';
 import { volumeOptions } from '../resources/storage/mount-options.ts';
 import { mountPoint } from '../resources/storage/values.ts';
@@ -105,6 +105,7 @@ export const memberSchema = z.strictObject({
 
 export const groupSchema = z.strictObject({
   name,
+  revision: revisionSchema.optional(),
   preferred: z.array(name).default([]),
   resources: items,
   ...policyKeys,
@@ -143,6 +144,7 @@ export const clusterFilesystemSchema = z.strictObject({
 
 export const volumeSchema = z.strictObject({
   name,
+  revision: revisionSchema.optional(),
   disk: z.record(z.string(), z.unknown(), 'expected one disk, such as {identity: naa.6001405…}'),
   'cluster-filesystem': clusterFilesystemSchema,
   interconnect: z.string('expected the name of the interconnect that carries the locks'),

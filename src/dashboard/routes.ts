@@ -8,12 +8,14 @@
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { z } from 'zod';
+import { revisionSchema } from '../cluster/definition.ts';
 import { editText } from '../cluster/edit.ts';
-import { groupOf } from '../cluster/queries.ts';
+import { groupOf, lookup } from '../cluster/queries.ts';
 import { HISTORY_LIMIT } from '../cluster/state.ts';
 import { faultsToError } from '../config/fault.ts';
 import { checkGroupsFile } from '../config/groups-file.ts';
-import { changedValues, writtenGroup } from '../config/written.ts';
+import { shown } from '../config/shown.ts';
+import { changedValues } from '../config/written.ts';
 import { HoldfastError } from '../lib/error.ts';
 import { tailOf } from '../linux/process/program-log.ts';
 import { narrowed } from '../operator/api/alerts.ts';
@@ -170,21 +172,26 @@ function setMode({ daemon, user, body, author }: Asked) {
 }
 
 async function definition({ daemon, name }: Asked) {
-  const group = groupOf((await daemon.get('snapshot', {})).data.state, name);
-  if (group === null) throw new HoldfastError('UNKNOWN_GROUP', { group: name });
-  const groups = [writtenGroup((group.pending ?? group).definition)];
-  return { data: stringify({ groups }, { lineWidth: 0, aliasDuplicateObjects: false }) };
+  const { state } = (await daemon.get('snapshot', {})).data;
+  if (groupOf(state, name) === null) throw new HoldfastError('UNKNOWN_GROUP', { group: name });
+  return { data: stringify(shown(state, name), { lineWidth: 0, aliasDuplicateObjects: false }) };
 }
 
-const defineBody = z.strictObject({ text: z.string(), dryRun: z.boolean(), yes: z.boolean() });
+const defineBody = z.strictObject({
+  text: z.string(),
+  dryRun: z.boolean(),
+  yes: z.boolean(),
+  /** What the preview has compared the text with. It protects a text that has no revision of its own. */
+  previewed: revisionSchema.nullable().optional(),
+});
 
 async function define(asked: Asked) {
   const { daemon, name, body, author } = asked;
-  const { text, ...safety } = checked(defineBody, body, 'body');
+  const { text, previewed, ...safety } = checked(defineBody, body, 'body');
   const nodes = (await status(asked)).data.members.map(({ node }) => node);
   const { wanted, faults } = checkGroupsFile(name, text, nodes);
   if (wanted === null) throw faultsToError(faults);
-  const { groups, gone, capacities, ...settings } = wanted;
+  const { groups, gone, capacities, revisions: written = {}, ...settings } = wanted;
   if (
     groups[0]?.group !== name ||
     Object.values(settings).some((setting) => setting !== undefined) ||
@@ -192,10 +199,13 @@ async function define(asked: Asked) {
   ) {
     throw badRequest('body.text', `the group ${name} and nothing else`);
   }
-  const { changes } = (await daemon.post('apply', { groups, ...safety }, author)).data;
+  const seen = previewed === undefined ? (lookup(written, name) ?? undefined) : previewed;
+  const request = { groups, ...safety, ...(seen !== undefined && { revisions: { [name]: seen } }) };
+  const { changes, revisions } = (await daemon.post('apply', request, author)).data;
   const lines = changes.flatMap(({ words, definitions, edit, ...risk }) => {
     const values = definitions ? changedValues(definitions.before, definitions.after) : [];
     return [...(values.length > 0 ? values : words), ...(edit ? [editText(edit, risk)] : [])];
   });
-  return { data: { lines, interrupts: changes.some((change) => change.interrupts) } };
+  const interrupts = changes.some((change) => change.interrupts);
+  return { data: { lines, interrupts, previewed: revisions?.[name] } };
 }

@@ -134,7 +134,7 @@ describe('defined groups', () => {
         name.endsWith('.yaml') ? readFileSync(join(EXAMPLES, name), 'utf8') : ODD,
       );
       const { stdout } = await ask('show', groups[0]?.group ?? '');
-      expect((await ask('show')).stdout).toBe(stdout);
+      expect((await ask('show')).stdout.replace(/^revisions: .*\n/m, '')).toBe(stdout);
       expect((await ask('apply', '-f', file('g.yaml', stdout))).stdout).toMatch(
         groups[0]?.resources.some(hasLegs)
           ? new RegExp(`nothing differs\n.* next: holdfast mirror create ${groups[0].group}\n$`)

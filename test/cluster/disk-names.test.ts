@@ -68,7 +68,7 @@ describe('a node that gets a definition, and does not see the disk itself,', () 
     });
     const driver = {
       config: { node: 'n1' },
-      raft: {},
+      raft: { leader: null },
       replica: { state },
       members: { all: [{ node: 'n1' }, { node: 'n2' }] },
       detection: { view: () => ({ nodes: {} }) },

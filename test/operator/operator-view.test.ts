@@ -18,7 +18,8 @@ it('a difference of many groups is worked out in turns, and the last of them can
   const wanted = { gone: [], capacities: {}, prune: false, yes: false };
   const { data } = await view.apply({ ...wanted, groups, dryRun: true }, 'ada');
   expect(data.changes).toHaveLength(groups.length);
-  expect(after).toHaveBeenCalledTimes(3);
+  // Three pauses while the changes are tried, and seven while the revisions are computed.
+  expect(after).toHaveBeenCalledTimes(10);
 
   // A group cannot start after itself.
   const bad = { ...definition('bad'), policy: { ...DEFAULT_POLICY, after: ['bad'] } };

@@ -2,6 +2,7 @@
 
 import { editText } from '../../cluster/edit.ts';
 import { hasLegs, uncreatedMirrors } from '../../cluster/mirror.ts';
+import type { Revisions } from '../../cluster/wanted/revisions.ts';
 import { checkGroupsFile, type WantedGroups } from '../../config/groups-file.ts';
 import { valueAt } from '../../config/shape.ts';
 import { readConfigText, Source } from '../../config/source.ts';
@@ -37,6 +38,7 @@ export type ApplyOptions = WaitOptions & {
 type Send = (safety: {
   readonly dryRun?: boolean;
   readonly yes?: boolean;
+  readonly revisions?: Revisions;
 }) => Promise<Answer<ApplyAnswer>>;
 
 export async function apply(
@@ -118,8 +120,8 @@ function tryOut(context: CommandContext, send: Send) {
 }
 
 /**
- * Asks twice: first as a dry run, to print the changes, and then to make them. Then waits for `groups`,
- * except for those that are `unready`.
+ * Asks twice: first as a dry run, to print the changes, and then to make them, unless somebody has edited in
+ * between. Then waits for `groups`, except for those that are `unready`.
  */
 async function make(
   context: CommandContext,
@@ -128,7 +130,7 @@ async function make(
   { yes = false, dryRun = false, ...options }: ApplyOptions,
 ): Promise<ExitCode> {
   const asked = await waitFor(context, () => tryOut(context, send), options.timeout);
-  const { changes } = asked.data;
+  const { changes, revisions } = asked.data;
   const { terminal } = context;
   if (!context.json) context.print(renderChanges(terminal, asked));
   if (dryRun) return printResult(context, asked, []);
@@ -154,7 +156,7 @@ async function make(
     await awaitResult(context, options, goal);
     return printResult(context, asked, next);
   }
-  const answer = await send({ yes });
+  const answer = await send({ yes, ...(revisions && { revisions }) });
   const results = [...(await awaitResult(context, options, goal)), ...next];
   const accepted = 'accepted; `holdfast status` shows the result';
   return printResult(context, answer, results.length > 0 ? results : [accepted]);

@@ -3,6 +3,7 @@
 import { groupsNeededBy } from '../../cluster/policy.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
+import { revisionOf } from '../../cluster/wanted/revisions.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { type CommandContext, printResult, stateOf, statusOf } from '../command.ts';
 import { confirm } from '../confirm.ts';
@@ -94,6 +95,7 @@ export async function deleteGroup(
     group,
     `you remove ${group} from its \`with\` and \`after\``,
   );
+  const revisions = yes ? undefined : { [group]: revisionOf(state, group) };
   if (yes) for (const text of dependents) context.notice(text);
   else {
     await confirm(group, `Delete ${group}?`, [
@@ -103,12 +105,14 @@ export async function deleteGroup(
       ...dependents,
       'The data on its disks are not touched.',
     ]);
+    // Somebody may have edited the group while the question was open.
+    await context.client.call('apply', { gone: [group], revisions, dryRun: true });
   }
   // A graceful stop may take longer than one request to the daemon may last.
   await context.client.call('stopGroup', { group });
   await awaitResult(context, { wait: true, timeout }, groupStops(group), 0);
   await warnOfLeftovers(context, group);
-  const answer = await context.client.call('deleteGroup', { group });
+  const answer = await context.client.call('deleteGroup', { group, revisions });
   return printResult(context, answer, [
     `${group} is deleted; the data on its disks are not touched`,
     `\`holdfast apply --rollback ${group}\` brings the group back`,

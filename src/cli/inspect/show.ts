@@ -1,36 +1,36 @@
 /** `holdfast show` prints the definitions of groups and volumes as a file that `holdfast apply` takes. */
 
-import { Document, isScalar, visit } from 'yaml';
-import { allVolumes } from '../../cluster/volume-queries.ts';
-import { writtenGroup, writtenVolume } from '../../config/written.ts';
-import { HoldfastError } from '../../lib/error.ts';
+import { Document, isMap, isScalar, visit } from 'yaml';
+import { groupOf } from '../../cluster/queries.ts';
+import { newestOf } from '../../cluster/wanted/revisions.ts';
+import { shown, shownNames } from '../../config/shown.ts';
 import { hasHiddenValues } from '../../operator/server/disclosure.ts';
 import { type CommandContext, printResult, renderStaleness, snapshotOf } from '../command.ts';
 
-export async function show(context: CommandContext, group: string | undefined) {
+/** It reads the snapshot, which a read-only user may ask for too. */
+export async function show(context: CommandContext, name: string | undefined) {
   const answer = await snapshotOf(context);
-  const all = Object.values(answer.data.state.groups);
-  const shown = all.filter(({ definition }) => group === undefined || definition.group === group);
-  const volumes = allVolumes(answer.data.state)
-    .map(({ definition }) => definition)
-    .filter(({ volume }) => group === undefined || volume === group);
-  if (group !== undefined && shown.length + volumes.length === 0)
-    throw new HoldfastError('UNKNOWN_GROUP', { group });
-  // Applying the running definition would cancel a pending one.
-  const definitions = shown.map((shownGroup) => (shownGroup.pending ?? shownGroup).definition);
-  const data = {
-    ...(volumes.length > 0 && { volumes: volumes.map(writtenVolume) }),
-    groups: definitions.map((shownGroup) => writtenGroup(shownGroup)),
-  };
+  const { state } = answer.data;
+  const data = shown(state, name);
+  const names = shownNames(state, name);
+  const notes = renderStaleness(context.terminal, answer).filter((line) => line !== '');
+  if (names.some((each) => groupOf(state, each)?.pending))
+    notes.push('A change in here waits until its group stops.');
+  const isAnyHidden = names
+    .flatMap((each) => newestOf(state, each)?.definition ?? [])
+    .some((each) => hasHiddenValues('group' in each ? each : { resources: [each.disk] }));
+  if (isAnyHidden) notes.push('Only admins see the values of parameters.');
+  const lines = context.json ? [] : [...notes.map((note) => `# ${note}`), yamlOf(data)];
+  return printResult(context, { ...answer, data }, lines);
+}
+
+function yamlOf(data: object): string {
   const document = new Document(data, { aliasDuplicateObjects: false });
   visit(document, {
     Seq: (_, list) => void Object.assign(list, { flow: list.items.every(isScalar) }),
   });
-  const notes = renderStaleness(context.terminal, answer).filter((line) => line !== '');
-  if (shown.some((shownGroup) => shownGroup.pending))
-    notes.push('A change in here waits until its group stops.');
-  if ([...definitions, { resources: volumes.map(({ disk }) => disk) }].some(hasHiddenValues))
-    notes.push('Only admins see the values of parameters.');
-  const text = document.toString({ lineWidth: 0, flowCollectionPadding: false }).slice(0, -1);
-  return printResult(context, { ...answer, data }, [...notes.map((note) => `# ${note}`), text]);
+  // On one line, so that `grep -v revision` makes a file for version control.
+  const revisions = document.get('revisions');
+  if (isMap(revisions)) revisions.flow = true;
+  return document.toString({ lineWidth: 0, flowCollectionPadding: false }).slice(0, -1);
 }

@@ -3,6 +3,7 @@
  * change in place: the owner stops each one by the definition that started it, and `rollback.ts` undoes a failure.
  */
 
+import { isEqual } from '../../lib/equal.ts';
 import type { CommandOf } from '../command.ts';
 import { withDataOfDefinition } from '../data-past.ts';
 import type { GroupDefinition } from '../definition.ts';
@@ -11,12 +12,12 @@ import { differenceOf, interrupts } from '../difference.ts';
 import { writersFor } from '../disk-past.ts';
 import { formerDefinitions, mayChangeInPlace, withoutEdit } from '../edit.ts';
 import { excessOfGroups } from '../group-limit.ts';
-import { NEW_PROGRAM_LEVEL } from '../level.ts';
+import { GUARD_LEVEL, NEW_PROGRAM_LEVEL } from '../level.ts';
 import { isName, NAME_RULE } from '../name.ts';
 import { withAddedAddresses } from '../new-addresses.ts';
 import { groupsNeededBy } from '../policy.ts';
 import { hasPowerFence, isPowerFence } from '../power-duty.ts';
-import { groupCount, groupOf, isInUse } from '../queries.ts';
+import { groupCount, groupOf, isInUse, pendingCount } from '../queries.ts';
 import { isUnproven, rollbackFor, takesEditForGood } from '../rollback.ts';
 import {
   type ClusterState,
@@ -29,16 +30,22 @@ import {
 import { BASE_LEVEL, ROLLBACK_LEVEL } from '../upgrade/levels.ts';
 import { volumeOf, volumesUsedBy } from '../volume-queries.ts';
 import { onWitnessDisk } from '../witness-disk.ts';
-import { accept, acceptGroup, type GroupRule, type Rule, refuse, without } from './result.ts';
+import {
+  accept,
+  acceptGroup,
+  type GroupRule,
+  type Refused,
+  type Rule,
+  refuse,
+  without,
+} from './result.ts';
 
 export const defineGroup: Rule<'define-group'> = (state, command) => {
-  const { definition, expectedRevision, by, whenDown, inPlace } = command;
+  const { definition, by, whenDown, inPlace } = command;
   const { group: name } = definition;
   const before = groupOf(state, name);
-  if ((before?.revision ?? 0) !== expectedRevision) {
-    const detail = `group ${name} has revision ${before?.revision ?? 0}, not ${expectedRevision}`;
-    return refuse('REVISION_MISMATCH', detail);
-  }
+  const overtaken = refuseOvertaken(name, before, command);
+  if (overtaken !== null) return overtaken;
   const excess = before === null ? excessOfGroups(groupCount(state) + 1) : null;
   if (excess !== null) return refuse('TOO_MANY_GROUPS', excess);
   const fault =
@@ -54,7 +61,9 @@ export const defineGroup: Rule<'define-group'> = (state, command) => {
   if (isEdit && !(inPlace && mayChangeInPlace(before, definition))) {
     if (!whenDown) return refuse('GROUP_OWNED', `group ${name}: its resources cannot change now`);
     // The leader sees the pending definition, stops the group, and defines it then.
-    const waiting = { ...withoutFailedEdit(before), pending: { definition, by } };
+    const count = pendingCount(before) + (isEqual(before.pending?.definition, definition) ? 0 : 1);
+    const pending = { definition, by, ...(count > 1 && state.level >= GUARD_LEVEL && { count }) };
+    const waiting = { ...withoutFailedEdit(before), pending };
     const detail = `by ${by}, as soon as it is down: ${differences.join('; ')}`;
     return acceptGroup(state, waiting, { event: 'to-be-defined', detail });
   }
@@ -73,7 +82,10 @@ export const defineGroup: Rule<'define-group'> = (state, command) => {
   });
 };
 
-export const deleteGroup: GroupRule<'delete-group'> = (state, group, { group: name, by }) => {
+export const deleteGroup: GroupRule<'delete-group'> = (state, group, command) => {
+  const { group: name, by } = command;
+  const overtaken = refuseOvertaken(name, group, command);
+  if (overtaken !== null) return overtaken;
   const { owner, epoch, revision, definition, leftClean, fencedEpoch, diskWriters } = group;
   if (owner !== null) return refuse('GROUP_OWNED', `group ${name} is owned by ${owner}`);
   // A new group with this name would not wait for the lease of the old one.
@@ -93,9 +105,27 @@ export const deleteGroup: GroupRule<'delete-group'> = (state, group, { group: na
   return accept(after, { event: 'deleted', group: name, epoch, detail: `by ${by}`, defined });
 };
 
-function created({ restorable }: ClusterState, definition: GroupDefinition): GroupState {
+/** Null: nobody has edited the group since the command was planned. */
+function refuseOvertaken(
+  name: string,
+  group: GroupState | null,
+  { expectedRevision, expectedPending }: CommandOf<'define-group' | 'delete-group'>,
+): Refused | null {
+  const revision = group?.revision ?? 0;
+  if (expectedRevision !== undefined && revision !== expectedRevision) {
+    const detail = `group ${name} has revision ${revision}, not ${expectedRevision}`;
+    return refuse('REVISION_MISMATCH', detail);
+  }
+  if (group === null || expectedPending === undefined || pendingCount(group) === expectedPending)
+    return null;
+  return refuse('REVISION_MISMATCH', `group ${name} has another pending definition`);
+}
+
+/** It continues the revisions of a deleted group, so that no command for that one fits it. */
+function created({ restorable, level }: ClusterState, definition: GroupDefinition): GroupState {
   const former = restorable.find((kept) => kept.definition.group === definition.group);
-  return withoutFormerResources({ ...firstState(definition), ...former?.past });
+  const continued = former && level >= GUARD_LEVEL && { revision: former.revision + 1 };
+  return withoutFormerResources({ ...firstState(definition), ...former?.past, ...continued });
 }
 
 /** Notes that resources of the present definition may outlast it, and what a rollback would return to. */

@@ -88,7 +88,12 @@ export function ruleOnVolume(
   }
 }
 
-const deleteVolume: VolumeRule<'delete-volume'> = (state, { members }, { volume, by }) => {
+const deleteVolume: VolumeRule<'delete-volume'> = (state, { members, revision }, command) => {
+  const { volume, expectedRevision = revision, by } = command;
+  if (revision !== expectedRevision) {
+    const detail = `volume ${volume} has revision ${revision}, not ${expectedRevision}`;
+    return refuse('REVISION_MISMATCH', detail);
+  }
   const user = Object.values(state.groups)
     .flatMap(({ definition, pending }) => [definition, pending?.definition ?? definition])
     .find((definition) => volumesUsedBy(definition).includes(volume));

@@ -14,7 +14,7 @@ export function definedVolumes(
     const { volume: name, nodes, filesystem } = definition;
     const before = volumeOf(state, name);
     const details = before
-      ? differences(before.definition, definition)
+      ? volumeDifferences(before.definition, definition)
       : [`new, at ${filesystem.directory} on ${nodes.join(', ') || 'all nodes'}`];
     if (details.length === 0) return [];
     const interrupts =
@@ -59,7 +59,7 @@ export function deletedVolumes(
   });
 }
 
-function differences(before: VolumeDefinition, after: VolumeDefinition): string[] {
+export function volumeDifferences(before: VolumeDefinition, after: VolumeDefinition): string[] {
   const [old, now] = [valuesOf(before), valuesOf(after)];
   return Object.keys({ ...old, ...now }).flatMap((key) => {
     const [was, is] = [old, now].map((values) => textOf(values[key] ?? '(not set)'));

@@ -28,6 +28,7 @@ import { rollbackFor, takesEditForGood } from '../rollback.ts';
 import type { ClusterState, GroupState } from '../state.ts';
 import { volumeOf } from '../volume-queries.ts';
 import { inOrderOfClaims } from './order.ts';
+import type { Revisions } from './revisions.ts';
 import { settingChanges, type WantedSettings } from './settings.ts';
 import { definedVolumes, deletedVolumes } from './volumes.ts';
 
@@ -38,6 +39,8 @@ export type Wanted = WantedSettings & {
   readonly gone: readonly GroupId[];
   readonly capacities: Readonly<Record<NodeId, Readonly<Record<string, number>>>>;
   readonly prune: boolean;
+  /** What the author has seen. Missing: the changes replace whatever is there. */
+  readonly revisions?: Revisions | undefined;
 };
 
 export type Change = EditRisk & {

@@ -153,7 +153,13 @@ async function output({ node, groups }: ClusterStatus, group: string): Promise<v
   tell(`Output of ${group} on ${node}`, h('p', {}, notes.filter(Boolean).join(' ')), ...tails);
 }
 
-/** The first click shows the changes. The second click applies them, if the text is still the same. */
+/** `previewed` is the revision that the text was compared with. */
+type Preview = { lines: string[]; interrupts: boolean; previewed?: string | null };
+
+/**
+ * The first click shows the changes. The second click applies them, if neither the text nor the group has changed.
+ * After a refusal, the text stays, and the next click shows the changes again.
+ */
 async function edit(group: string): Promise<void> {
   const path = `/v1/groups/${group}/definition`;
   const area = h(
@@ -162,16 +168,24 @@ async function edit(group: string): Promise<void> {
     (await ask<string>(path)).data,
   ) as HTMLTextAreaElement;
   const changes = h('pre', { role: 'status' });
-  let shown = { text: '', interrupts: false };
+  let shown: Omit<Preview, 'lines'> & { text: string } = { text: '', interrupts: false };
   area.addEventListener('input', () => show(byId('confirm'), 'Show changes'));
   const run = async (reason: string) => {
     const text = area.value;
     const dryRun = text !== shown.text || byId('confirm').textContent !== 'Apply';
-    const body = { text, dryRun, yes: shown.interrupts };
-    const { lines, interrupts } = (
-      await order<{ lines: string[]; interrupts: boolean }>(path, body, reason)
-    ).data;
-    shown = { text, interrupts };
+    const body = {
+      text,
+      dryRun,
+      yes: shown.interrupts,
+      ...(!dryRun && { previewed: shown.previewed }),
+    };
+    const { data } = await order<Preview>(path, body, reason).catch((error) => {
+      show(changes);
+      show(byId('confirm'), 'Show changes');
+      throw error;
+    });
+    const { lines, interrupts } = data;
+    shown = { ...data, text };
     show(
       changes,
       lines.join('\n') || 'Nothing differs.',

@@ -124,8 +124,9 @@ export const CLUSTER = {
     remedy: 'correct the fault in the message; `holdfast config check` finds such faults early',
   },
   REVISION_MISMATCH: {
-    cause: 'the definition of the group has changed since you read it',
-    remedy: 'read the definition again, and repeat the change if you still want it',
+    cause: 'the definition has changed since you read it',
+    remedy:
+      'read it again, and repeat your edit; or add the other change to your text, and write the new `revision` there',
   },
   GROUP_OWNED: {
     cause: 'a node owns the group, so its resources cannot be changed or deleted now',

@@ -79,6 +79,7 @@ export const OPERATIONS = {
   deleteGroup: {
     route: 'POST /v1/groups/{group}/delete',
     summary: 'Stops a group and deletes its definition. The data on its disks are not touched',
+    input: 'Delete',
     data: 'Nothing',
   },
   orderResource: {
@@ -156,6 +157,12 @@ export const OPERATIONS = {
     route: 'GET /v1/plan/snapshot',
     summary: 'The input from which `holdfast cluster plan` computes what would happen',
     data: 'ClusterSnapshot',
+  },
+  show: {
+    route: 'POST /v1/show',
+    summary: 'Returns definitions with their revisions, in the form that `apply` takes',
+    input: 'Show',
+    data: 'Definitions',
   },
   apply: {
     route: 'POST /v1/apply',

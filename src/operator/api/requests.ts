@@ -11,7 +11,7 @@ import {
   resourceVerbSchema,
   roleSchema,
 } from '../../cluster/command.ts';
-import { volumeDefinitionSchema } from '../../cluster/definition.ts';
+import { revisionSchema } from '../../cluster/definition.ts';
 import { timeoutsSchema } from '../../cluster/timing.ts';
 import { cursorSchema, growFields } from '../../mesh/question.ts';
 
@@ -23,9 +23,16 @@ const flag = (meaning: string) => z.boolean().default(false).describe(meaning);
 export const name = z.string().min(1).max(64);
 const count = z.string().regex(/^[1-9][0-9]{0,3}$/, 'expected a number from 1 to 9999');
 const mirror = name.nullable().default(null).describe("null: the group's only mirror");
-/** The server checks the rest of each definition, after its size. */
-const definition = z.looseObject({ group: name }).describe('a GroupDefinition');
+/** The server checks the rest of each definition, after its size. `openapi.ts` describes both of its forms. */
+const definitions = (most: number) => z.array(z.looseObject({})).max(most);
+const revisions = z
+  .record(name, revisionSchema.nullable())
+  .optional()
+  .describe(
+    'what you have read, as `show` or a dry run returns it; refuses to overwrite any other',
+  );
 const safety = {
+  revisions,
   dryRun: flag('only list the changes'),
   yes: flag('allow changes that stop a running group'),
 };
@@ -165,9 +172,12 @@ export const REQUESTS = {
     role: invitationFields.role.default('voter'),
     lifetimeMs: lifetime.min(1_000).default(HOUR_MS),
   }),
+  /** It ignores other fields, because it has always accepted any body. */
+  Delete: z.object({ revisions }),
+  Show: z.strictObject({ name: name.optional().describe('a group or a volume; missing: all') }),
   Apply: z.strictObject({
-    groups: z.array(definition).max(1_024).default([]),
-    volumes: z.array(volumeDefinitionSchema).max(64).optional(),
+    groups: definitions(1_024).default([]),
+    volumes: definitions(64).optional(),
     gone: z.array(name).default([]).describe('the groups and volumes to delete'),
     capacities: z.record(name, z.record(name, z.number().min(0))).default({}),
     timeouts: timeoutsSchema.optional(),

@@ -538,8 +538,21 @@ const change = fields({
   isForGood: z.boolean().optional().describe('that edit is not rolled back if it fails'),
   newPrograms,
 });
-const applyAnswer = fields({ changes: list(change), done: z.boolean() });
+const applyAnswer = fields({
+  changes: list(change),
+  done: z.boolean(),
+  revisions: table(text.nullable())
+    .optional()
+    .describe('only after a dry run; pass them on, so that exactly these changes are made'),
+});
 export type ApplyAnswer = z.infer<typeof applyAnswer>;
+
+const written = list(z.looseObject({ name, revision: text }));
+const definitions = fields({
+  volumes: written.optional().describe('each is a WrittenVolume'),
+  groups: written.describe('each is a WrittenGroup'),
+  revisions: table(text).optional().describe('of all of them, for `prune`; missing after a `name`'),
+});
 
 const nodes = list(name);
 const atMs = millis.optional().describe('when it happened, in milliseconds since 1970');
@@ -596,6 +609,7 @@ export const SCHEMAS = {
   InvitationStatus: state.invitationSchema,
   InviteAnswer: inviteAnswer,
   ApplyAnswer: applyAnswer,
+  Definitions: definitions,
   ClusterSnapshot: z
     .looseObject({})
     .describe("the committed state and this node's view; not a stable form"),

@@ -1,21 +1,40 @@
-/** `apply` and `rollback`: they work out the changes, check all of them, and then commit them in order. */
+/** `show`, `apply` and `rollback`. The last two work out the changes, check all of them, and commit them in order. */
 import { formerDefinitions } from '../../cluster/edit.ts';
 import { groupOf, revisionsOf } from '../../cluster/queries.ts';
+import type { ClusterState } from '../../cluster/state.ts';
 import { volumeOf } from '../../cluster/volume-queries.ts';
+import {
+  isInEffect,
+  namesIn,
+  type Revisions,
+  revisionOf,
+  withGuard,
+} from '../../cluster/wanted/revisions.ts';
 import { type Change, changesFor } from '../../cluster/wanted/wanted.ts';
 import { withKeptSyncOption } from '../../config/kept-sync.ts';
+import { shownEntry, shownFile, shownNames } from '../../config/shown.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
-import { HoldfastError } from '../../lib/error.ts';
+import { HoldfastError, hasCode } from '../../lib/error.ts';
 import type { GroupId } from '../../lib/ids.ts';
 import { parseAddress } from '../../mesh/address.ts';
-import { answer, askNode, type Operation, type OperatorContext, stateOf } from '../context.ts';
+import type { RequestOf } from '../api/operator.ts';
+import {
+  answer,
+  askNode,
+  type Operation,
+  type OperatorContext,
+  READ_LIMIT_MS,
+  stateOf,
+} from '../context.ts';
+import { mapInSlices } from '../in-slices.ts';
 import { groupsThatAreDown } from '../status/status.ts';
 import { refuseImpossible, refuseSecondNames } from './impossible-changes.ts';
 import { changeInterconnect } from './interconnect-change.ts';
 import { checkInterconnects, checkOwnersLegs } from './mirror-commands.ts';
 import { setMode } from './modes.ts';
-import { order } from './order.ts';
+import { currentState, order } from './order.ts';
 import { refuseUnfitReplicated } from './replicated-changes.ts';
+import { refuseStale } from './stale-changes.ts';
 import { refuseUnsafeChanges } from './unsafe-changes.ts';
 
 /** A group must stop before it is deleted. If it takes longer, the operator repeats the command. */
@@ -23,21 +42,47 @@ const STOP_LIMIT_MS = 12_000;
 /** Each batch waits for a leader that is busy with the groups of the last one. */
 const COMMITTED_AT_ONCE = 256;
 
-export const apply: Operation<'apply'> = (context, request, by) => {
+type Guarded = Pick<RequestOf<'apply'>, 'revisions' | 'dryRun'>;
+
+export const apply: Operation<'apply'> = async (context, request, by) => {
+  const concernsAny = request.groups.length + request.gone.length > 0 || request.volumes;
+  if (concernsAny || request.prune) await catchUp(context.runtime, request);
   const groups = request.groups.map((wanted) =>
     withKeptSyncOption(wanted, groupOf(stateOf(context.runtime), wanted.group)?.definition),
   );
-  return applyExactly(context, { ...request, groups }, by);
+  return await applyExactly(context, { ...request, groups }, by);
 };
+
+/** It is no GET, because a read-only user may see neither the values nor a digest of them. */
+export const show: Operation<'show'> = async ({ runtime }, { name }) => {
+  const isCurrent = await runtime.confirmRead(READ_LIMIT_MS);
+  const state = stateOf(runtime);
+  const entries = await mapInSlices(
+    shownNames(state, name),
+    (each) => shownEntry(state, each),
+    () => runtime.world.clock.after(0),
+  );
+  return { ...answer(runtime, shownFile(entries, name)), stale: !isCurrent };
+};
+
+/**
+ * The revisions may come from a node that is ahead of this one, and those of a dry run must not be out of date already.
+ * A dry run that has no revisions to compare answers even without a majority.
+ */
+async function catchUp(runtime: Runtime, { revisions, dryRun }: Guarded): Promise<void> {
+  if (revisions !== undefined) await currentState(runtime);
+  else if (dryRun && runtime.driver.raft.leader !== null) await runtime.confirmRead(READ_LIMIT_MS);
+}
 
 const applyExactly: Operation<'apply'> = async (context, request, by) => {
   const { runtime } = context;
   for (const own of Object.values(request.addresses ?? {}))
     Object.values(own).forEach(parseAddress);
-  const editsAny = request.groups.some(({ group }) => groupOf(stateOf(runtime), group) !== null);
-  const down = editsAny ? groupsThatAreDown(runtime) : [];
-  const planned = changesFor(stateOf(runtime), request, by, down);
-  await refuseImpossible(runtime, planned);
+  const seen = stateOf(runtime);
+  const planned = plan(runtime, request, by);
+  const revisions = await revisionsIn(runtime, seen, request, planned);
+  refuseStale(seen, request, planned);
+  await refuseImpossible(runtime, seen, planned);
   refuseUnfitReplicated(stateOf(runtime), planned);
   await refuseSecondNames(
     context,
@@ -57,29 +102,70 @@ const applyExactly: Operation<'apply'> = async (context, request, by) => {
       );
     }
   const changes = planned.map(({ command: _command, takesFrom: _takesFrom, ...change }) => change);
-  if (request.dryRun) return answer(runtime, { changes, done: false });
+  if (request.dryRun) return answer(runtime, { changes, done: false, revisions });
   const groups = changes.filter(({ interrupts }) => interrupts).map(({ name }) => name);
   if (groups.length > 0 && !request.yes) throw new HoldfastError('WOULD_INTERRUPT', { groups });
   const isForced = request.cutOff === true;
-  const make = async ({ name, interrupts, command, takesFrom = [] }: Change): Promise<void> => {
+  const made: string[] = [];
+  const refuseOvertaken = (change: Change) =>
+    refuseStale(stateOf(runtime), request, [change], made);
+  const make = async (change: Change): Promise<void> => {
+    const { subject, name, what, interrupts, takesFrom = [] } = change;
+    const command = request.revisions ? withGuard(seen, change) : change.command;
     for (const giver of takesFrom) await awaitNewDefinition(runtime, giver);
-    if (command.kind === 'delete-group' && interrupts) await stop(context, name, by);
-    if (command.kind === 'delete-volume' && interrupts) await unmount(context, name, by);
+    refuseOvertaken(change);
+    if (what === 'delete' && interrupts) {
+      await (subject === 'group' ? stop : unmount)(context, name, by);
+      made.push(`stopped ${name}`);
+    }
     const commit = () => order(runtime, command);
-    if (command.kind !== 'set-interconnect') await commit();
-    else await changeInterconnect(runtime, { command, isForced, commit });
+    try {
+      if (command.kind !== 'set-interconnect') await commit();
+      else await changeInterconnect(runtime, { command, isForced, commit });
+    } catch (error) {
+      // The log has put another edit first. It may be the same one.
+      if (!hasCode(error, 'REVISION_MISMATCH', 'UNKNOWN_GROUP', 'UNKNOWN_VOLUME')) throw error;
+      await currentState(runtime);
+      refuseOvertaken(change);
+      if (!isInEffect(stateOf(runtime), change)) throw error;
+    }
+    made.push(`${what}d ${name}`);
   };
   for (const batch of batchesOf(planned)) await Promise.all(batch.map(make));
   return answer(runtime, { changes, done: true });
 };
 
+/** Only an edit in place depends on whether its group is served, and that question is costly. */
+function plan(runtime: Runtime, request: RequestOf<'apply'>, by: string): readonly Change[] {
+  const changes = changesFor(stateOf(runtime), request, by);
+  const down = changes.some(({ edit }) => edit !== undefined) ? groupsThatAreDown(runtime) : [];
+  const isAnyDown = changes.some(({ name, edit }) => edit !== undefined && down.includes(name));
+  return isAnyDown ? changesFor(stateOf(runtime), request, by, down) : changes;
+}
+
+/** For a dry run, and to compute in slices the digests that `refuseStale` compares. */
+async function revisionsIn(
+  runtime: Runtime,
+  state: ClusterState,
+  request: RequestOf<'apply'>,
+  changes: readonly Change[],
+): Promise<Revisions> {
+  const entries = await mapInSlices(
+    request.dryRun || request.revisions ? namesIn(request, changes) : [],
+    (name) => [name, revisionOf(state, name)] as const,
+    () => runtime.world.clock.after(0),
+  );
+  return Object.fromEntries(entries);
+}
+
 /** Without a revision, it takes the one before the current one, or the last one of a deleted group. */
 export const rollback: Operation<'rollback'> = async (
   context,
-  { group, revision, dryRun, yes },
+  { group, revision, ...safety },
   by,
 ) => {
   const { runtime } = context;
+  await catchUp(runtime, safety);
   const known = revisionsOf(stateOf(runtime), group);
   const current = groupOf(stateOf(runtime), group);
   if (known.length === 0) throw new HoldfastError('UNKNOWN_GROUP', { group });
@@ -95,7 +181,7 @@ export const rollback: Operation<'rollback'> = async (
     });
   }
   const wanted = { groups: [found.definition], gone: [], capacities: {}, prune: false };
-  return await applyExactly(context, { ...wanted, dryRun, yes }, by);
+  return await applyExactly(context, { ...wanted, ...safety }, by);
 };
 
 /** A group keeps its old claims until it has stopped. */

@@ -95,11 +95,11 @@ export const restartGroup: Operation<'restartGroup'> = async ({ runtime }, { gro
 };
 
 /** Stops the group first, and resolves when it is deleted. */
-export const deleteGroup: Operation<'deleteGroup'> = async (context, { group }, by) => {
+export const deleteGroup: Operation<'deleteGroup'> = async (context, { group, revisions }, by) => {
   const { runtime } = context;
   const may = canStop(await currentState(runtime), group);
   if (!may.ok) throw refusal(may.error, { group });
-  const wanted = { groups: [], gone: [group], capacities: {}, prune: false };
+  const wanted = { groups: [], gone: [group], capacities: {}, prune: false, revisions };
   await apply(context, { ...wanted, dryRun: false, yes: true }, by);
   return answer(runtime, null);
 };

@@ -1,6 +1,7 @@
 /** Refuses changes that cannot all be made, before the first of them is committed. */
 import type { Command } from '../../cluster/command.ts';
 import { faultOfNewNames, newDiskClaims } from '../../cluster/disk-names.ts';
+import type { ClusterState } from '../../cluster/state.ts';
 import { type Change, tryChanges } from '../../cluster/wanted/wanted.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
 import { HoldfastError } from '../../lib/error.ts';
@@ -11,12 +12,13 @@ import { refusal } from './order.ts';
 /** Each change is checked against all groups. Heartbeats get their turn after this many. */
 export const TRIED_AT_ONCE = 32;
 
-/** Tries all changes on a copy of the state, so that a bad one stops the whole request. */
+/** Tries all changes on a copy of the state that they were planned on, so that a bad one stops the whole request. */
 export async function refuseImpossible(
   runtime: Runtime,
+  before: ClusterState,
   changes: readonly Change[],
 ): Promise<void> {
-  let state = stateOf(runtime);
+  let state = before;
   for (let at = 0; at < changes.length; at += TRIED_AT_ONCE) {
     if (at > 0) await runtime.world.clock.after(0);
     const tried = tryChanges(state, changes.slice(at, at + TRIED_AT_ONCE));

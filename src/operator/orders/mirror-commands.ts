@@ -155,7 +155,7 @@ export class MirrorCommands {
       }
       await this.#label(subject, place, label);
       // Once the log knows the new leg, a repetition would refuse its disk. So that entry is the last one.
-      await this.#cluster.redefine(withLegs(group.definition, name, devices), by);
+      await this.#cluster.redefine(withLegs(group.definition, name, devices), by, state);
     }
     await this.#cluster.order(command);
     return answerOf(name, devices, kept.node, mirror);

@@ -30,7 +30,7 @@ export type MirrorCluster = {
   ask<Q extends Question>(node: NodeId, question: Q): Promise<OfKind<Reply, Q['kind']>>;
   order(command: Command): Promise<unknown>;
   /** Never stops the group. */
-  redefine(definition: GroupDefinition, by: string): Promise<unknown>;
+  redefine(definition: GroupDefinition, by: string, seen: ClusterState): Promise<unknown>;
   randomId(): string;
   pause(ms: Millis): Promise<void>;
 };

@@ -1,4 +1,6 @@
 /** The orders for a mirror. `mirror-commands.ts` has their rules, and this file connects those to the node. */
+
+import { revisionOf } from '../../cluster/wanted/revisions.ts';
 import { answer, askNode, type Operation, type OperatorContext } from '../context.ts';
 import { apply } from './apply.ts';
 import { MirrorCommands } from './mirror-commands.ts';
@@ -30,8 +32,9 @@ function commandsOf(context: OperatorContext): MirrorCommands {
     currentState: () => currentState(runtime),
     ask: (node, question) => askNode(runtime, node, question),
     order: (command) => order(runtime, command),
-    redefine: (definition, by) => {
-      const wanted = { groups: [definition], gone: [], capacities: {}, prune: false };
+    redefine: (definition, by, seen) => {
+      const revisions = { [definition.group]: revisionOf(seen, definition.group) };
+      const wanted = { groups: [definition], gone: [], capacities: {}, prune: false, revisions };
       return apply(context, { ...wanted, dryRun: false, yes: false }, by);
     },
     randomId: () => runtime.world.secret().slice(-MIRROR_ID_DIGITS),

@@ -4,7 +4,9 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { z } from 'zod';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
+import { decodeText } from '../../lib/text.ts';
 import { readable } from '../../linux/logger/plain-data.ts';
+import { parseBody } from './json-body.ts';
 
 const MAX_BODY_BYTES = 16_384;
 
@@ -90,15 +92,10 @@ export async function readBody(request: IncomingMessage, limit = MAX_BODY_BYTES)
     if (bytes === 0 && type === undefined) return {};
     const isJson = /^application\/json\s*(;|$)/i.test(type ?? '');
     if (!isJson) throw new HoldfastError('UNSUPPORTED_MEDIA_TYPE', { type });
-    const text = Buffer.concat(chunks).toString();
-    // A reviver is slow on megabytes, so it runs only if the key can occur, plain or escaped.
-    return JSON.parse(text, /__proto__|\\u/.test(text) ? refusePrototype : undefined);
+    const text = decodeText(Buffer.concat(chunks));
+    if (!text.ok) throw badRequest('body', 'JSON that is encoded in UTF-8');
+    return parseBody(text.value);
   } catch (error) {
     throw error instanceof HoldfastError ? error : badRequest('body', `JSON: ${messageOf(error)}`);
   }
-}
-
-function refusePrototype(key: string, value: unknown): unknown {
-  if (key === '__proto__') throw badRequest('body', 'no key __proto__');
-  return value;
 }

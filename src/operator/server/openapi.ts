@@ -1,5 +1,7 @@
 /** Generates the OpenAPI 3.1 document from the table of operations and the schemas of `operator/api/`. */
 import { z } from 'zod';
+import { groupDefinitionSchema, volumeDefinitionSchema } from '../../cluster/definition.ts';
+import { configJsonSchema } from '../../config/json-schema.ts';
 import { mapValues } from '../../lib/map.ts';
 import { PLAIN_PATHS, type Route } from '../api/operations.ts';
 import { SCHEMAS } from '../api/schemas.ts';
@@ -15,7 +17,7 @@ export function openApiDocument(version: string): object {
   paths[PLAIN_PATHS.events] = { get: events() };
   paths[PLAIN_PATHS.metrics] = { get: answers('The metrics, for Prometheus', 'text/plain') };
   paths[PLAIN_PATHS.openApi] = { get: answers('This document', 'application/json') };
-  const schemas = mapValues<z.ZodType, object>(SCHEMAS, jsonSchema);
+  const schemas = { ...mapValues<z.ZodType, object>(SCHEMAS, jsonSchema), ...definitionSchemas() };
   const info = { title: 'Holdfast operator socket', version };
   return { openapi: '3.1.0', info, paths, components: { schemas } };
 }
@@ -29,11 +31,36 @@ function operation(route: Route): object {
     ...inPath.map((name) => ({ name, in: 'path', required: true, schema: { type: 'string' } })),
     ...inQuery.map(([name, schema]) => ({ name, in: 'query', schema })),
   ];
-  const requestBody = body && { content: { 'application/json': { schema: jsonSchema(body) } } };
+  const requestBody = body && {
+    content: { 'application/json': { schema: bodySchema(route, body) } },
+  };
   const items = reference(name.replace('[]', ''));
   const data = name.endsWith('[]') ? { type: 'array', items } : items;
   const schema = { allOf: [reference('Answer'), { properties: { data } }] };
   return { parameters, requestBody, ...answers(summary, 'application/json', schema) };
+}
+
+/** The request's own schema leaves the definitions to `definitions.ts`, which takes two forms. */
+function bodySchema({ name }: Route, body: z.ZodType): object {
+  const schema = jsonSchema(body);
+  if (name !== 'apply') return schema;
+  const listOf = (key: string, subject: string) => ({
+    ...(schema.properties?.[key] as object),
+    items: { oneOf: [reference(`Written${subject}`), reference(`Stored${subject}`)] },
+  });
+  const lists = { groups: listOf('groups', 'Group'), volumes: listOf('volumes', 'Volume') };
+  return { ...schema, properties: { ...schema.properties, ...lists } };
+}
+
+function definitionSchemas(): Record<string, object> {
+  const file = configJsonSchema()['properties'] as Record<'groups' | 'volumes', { items: object }>;
+  const stored = 'as the log stores it, with all defaults and with durations in milliseconds';
+  return {
+    WrittenGroup: { ...file.groups.items, description: 'A group as in a file' },
+    WrittenVolume: { ...file.volumes.items, description: 'A volume as in a file' },
+    StoredGroup: { ...jsonSchema(groupDefinitionSchema), description: `A group ${stored}` },
+    StoredVolume: { ...jsonSchema(volumeDefinitionSchema), description: `A volume ${stored}` },
+  };
 }
 
 function events(): object {

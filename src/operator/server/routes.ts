@@ -44,7 +44,7 @@ export function findRoute(method: string, path: string, response: ServerResponse
 }
 
 /** @throws {HoldfastError} BAD_REQUEST, BODY_TOO_LARGE, or the daemon's refusal */
-export function callDaemon(
+export async function callDaemon(
   daemon: Daemon,
   { route, inPath }: Found,
   { query, body, by }: Unchecked,
@@ -56,8 +56,9 @@ export function callDaemon(
     ...(schemas.body && checked(schemas.body, body, 'body')),
   };
   // The compiler cannot see that the type of each method is derived from the schema that has checked its request.
-  if (route.name === 'apply') return daemon.apply(withCheckedDefinitions(request as ApplyBody), by);
-  return daemon[route.name](request as never, by);
+  if (route.name === 'apply')
+    return await daemon.apply(await withCheckedDefinitions(daemon, request as ApplyBody), by);
+  return await daemon[route.name](request as never, by);
 }
 
 export function schemasOf({ method, input }: Route): {

@@ -5,6 +5,7 @@
 
 import { firstTiming } from '../../../src/cluster/timing.ts';
 import { changesFor } from '../../../src/cluster/wanted/wanted.ts';
+import { shown } from '../../../src/config/shown.ts';
 import { HoldfastError } from '../../../src/lib/error.ts';
 import { verdictOf } from '../../../src/operator/api/alerts.ts';
 import type {
@@ -305,6 +306,10 @@ export class FakeDaemon implements Daemon {
       throw new HoldfastError('WOULD_INTERRUPT', { groups: stops });
     }
     return await this.#answer({ changes, done: !request.dryRun });
+  }
+
+  async show({ name }: Parameters<Daemon['show']>[0]): ReturnType<Daemon['show']> {
+    return await this.#answer(shown(this.planSnapshot.state, name));
   }
 
   rollback(...[request, by]: Parameters<Daemon['rollback']>): ReturnType<Daemon['rollback']> {
