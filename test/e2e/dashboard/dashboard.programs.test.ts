@@ -19,6 +19,8 @@ import { launch, misfitsOf, picture, signIn, violationsOf, WIDTHS } from './brow
 
 vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: LIMIT_MS });
 
+type Written = { readonly revision: string; readonly priority?: number };
+
 const REASON = 'the fan of node1 is loud <b>&';
 
 describe('the dashboard', () => {
@@ -238,6 +240,55 @@ describe('the dashboard', () => {
     await remote.getByLabel('Password').waitFor();
     expect(await remote.content()).not.toContain(GROUP);
     await remote.close();
+  });
+
+  test.each([
+    ['its revision', (text: string) => text],
+    ['no revision', (text: string) => text.replace(/ *revision: .*\n/, '')],
+  ])('refuses a text with %s after an edit since the preview, and keeps it', async (_, edited) => {
+    const socket = cluster.config.socketOf(seenBy);
+    const post = (path: string, body: object) =>
+      ask(socket, 'POST', path, { body: JSON.stringify(body) });
+    const read = async () =>
+      ((await post('/v1/show', { name: GROUP })).json['data'] as { groups: Written[] }).groups[0];
+    const press = (name: string) => page.getByRole('button', { name, exact: true }).click();
+    const before = await read();
+    const [theirs, ours] = [1, 2].map((step) => (before?.priority ?? 0) + step);
+    const edit = page.getByRole('button', { name: `Edit ${GROUP}`, exact: true });
+    if (!(await edit.isVisible())) await press(GROUP);
+    const area = page.getByLabel('Definition');
+    // The dashboard shares each answer for a moment.
+    await vi.waitFor(async () => {
+      await page.keyboard.press('Escape');
+      await edit.click();
+      expect(await area.inputValue()).toContain(`revision: ${before?.revision}`);
+    }, PATIENCE_MS);
+    const typed = edited(await area.inputValue())
+      .replace(/ *priority: .*\n/, '')
+      .replace('    resources:', `    priority: ${ours} # mine\n    resources:`);
+    await area.fill(typed);
+    await press('Show changes');
+    await page.locator('dialog pre', { hasText: `→ ${ours}` }).waitFor();
+    expect((await post('/v1/apply', { groups: [{ ...before, priority: theirs }] })).status).toBe(
+      200,
+    );
+    await press('Apply');
+    const error = page.locator('#dialog-error', { hasText: 'REVISION_MISMATCH' });
+    expect(await error.textContent()).toMatch(
+      new RegExp(`you read it:\\s+priority: . → ${theirs}`),
+    );
+    await picture(page, 'stale-edit');
+    expect(await area.inputValue()).toBe(typed);
+    const after = await read();
+    expect(after?.priority).toBe(theirs);
+    // The browser reports the status of the refusal.
+    expect(complaints.splice(0)).toEqual([expect.stringContaining('409')]);
+    await area.fill(typed.replace(/revision: .*/, `revision: ${after?.revision}`));
+    await press('Show changes');
+    await page.locator('dialog pre', { hasText: `priority: ${theirs} → ${ours}` }).waitFor();
+    await press('Apply');
+    await page.getByRole('dialog').waitFor({ state: 'hidden' });
+    expect((await read())?.priority).toBe(ours);
   });
 
   test('loads nothing from elsewhere, and the browser has nothing to complain about', () => {
