@@ -6,7 +6,7 @@
  * only a rollback would bring back. Any other value has come with its unit, and is not judged.
  */
 import type { GroupId, Millis } from '../lib/ids.ts';
-import { mapValues } from '../lib/map.ts';
+import { mapValues, onceForEach } from '../lib/map.ts';
 import type { GroupDefinition } from './definition.ts';
 import { UNIT_LEVEL } from './level.ts';
 import { policyOf } from './policy.ts';
@@ -24,7 +24,7 @@ function looksLikeSeconds(ms: Millis): boolean {
   return ms < 1_000 || (ms < 10_000 && ms % 600 === 0 && ms % 1_000 !== 0);
 }
 
-function timeoutsIn(definition: GroupDefinition): readonly Timeout[] {
+const timeoutsIn = onceForEach((definition: GroupDefinition): readonly Timeout[] => {
   return [
     ...definition.resources.flatMap((resource): Timeout[] => [
       { key: 'stop-timeout', of: resource.name, ms: resource.stopTimeoutMs },
@@ -33,7 +33,7 @@ function timeoutsIn(definition: GroupDefinition): readonly Timeout[] {
     ]),
     { key: 'disk-timeout', of: definition.group, ms: policyOf(definition).diskTimeoutMs },
   ];
-}
+});
 
 function noteAbout(definitions: readonly GroupDefinition[]): Pick<GroupState, 'bareTimeoutsMs'> {
   const values = new Set(definitions.flatMap(timeoutsIn).map(({ ms }) => ms));

@@ -29,9 +29,9 @@ export function volumeHeldBy(state: ClusterState, node: NodeId): VolumeState | n
 export function volumesUsedBy({
   resources,
 }: Pick<GroupDefinition, 'resources'>): readonly string[] {
-  return resources.flatMap(({ type, parameters }) =>
-    type === 'volume' ? String(parameters['volume']) : [],
-  );
+  return resources
+    .filter(({ type }) => type === 'volume')
+    .map(({ parameters }) => String(parameters['volume']));
 }
 
 /** For the agents of a group. Null: it uses no volume. */

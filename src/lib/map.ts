@@ -24,3 +24,9 @@ export function defined<V>(table: Readonly<Record<string, V | undefined>>): Reco
   const entries = Object.entries(table).filter(([, value]) => value !== undefined);
   return Object.fromEntries(entries) as Record<string, V>;
 }
+
+/** Computes once for each object, for as long as that object lives. The object must never change. */
+export function onceForEach<Key extends object, Value>(compute: (key: Key) => Value) {
+  const known = new WeakMap<Key, Value>();
+  return (key: Key): Value => known.getOrInsertComputed(key, compute);
+}

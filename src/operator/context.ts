@@ -3,19 +3,18 @@ import type { ClusterState } from '../cluster/state.ts';
 import type { Runtime } from '../daemon/runtime.ts';
 import type { View } from '../detector/view.ts';
 import { HoldfastError } from '../lib/error.ts';
-import type { Millis, NodeId } from '../lib/ids.ts';
-import type { Turns } from '../linux/turns.ts';
+import type { GroupId, Millis, NodeId } from '../lib/ids.ts';
 import type { Question } from '../mesh/question.ts';
 import type { JoinToken } from '../mesh/wire/join-token.ts';
 import type { Answer, AnswerOf, Daemon, OperationName } from './api/operator.ts';
+import type { SharedAnswers } from './status/shared-answers.ts';
 
 export type OperatorContext = {
   readonly runtime: Runtime;
   readonly version: string;
   /** Signs a token with the key of this node. */
   readonly issueToken: (token: JoinToken) => Promise<string>;
-  /** One round of the majority confirms all waiting reads at once, so their answers take turns. */
-  readonly confirmedReads: Turns;
+  readonly sharedAnswers: SharedAnswers;
 };
 
 /** `by` names the operator, for the history. The function refuses by rejecting with a `HoldfastError`. */
@@ -31,8 +30,9 @@ export function stateOf({ driver }: Runtime): ClusterState {
   return driver.replica.state;
 }
 
-export function viewOf({ driver, world }: Runtime): View {
-  return driver.detection.view(world.clock.now());
+/** `only`: the reports of the nodes leave the other groups out. */
+export function viewOf({ driver, world }: Runtime, only?: readonly GroupId[]): View {
+  return driver.detection.view(world.clock.now(), only);
 }
 
 /** Puts the data into the envelope, which says whether they may be stale (P8). */

@@ -7,7 +7,6 @@
 
 import type { News } from '../daemon/effects.ts';
 import type { Runtime } from '../daemon/runtime.ts';
-import { Turns } from '../linux/turns.ts';
 import type { ClusterEvent, ClusterStatus, Daemon } from './api/operator.ts';
 import type { OperatorContext } from './context.ts';
 import type { Metrics } from './metrics/metrics.ts';
@@ -21,7 +20,9 @@ import * as modes from './orders/modes.ts';
 import * as derived from './status/derived-questions.ts';
 import { eventsOf } from './status/observe.ts';
 import * as questions from './status/questions.ts';
+import { SharedAnswers } from './status/shared-answers.ts';
 import { clusterStatus } from './status/status.ts';
+import { statusAbout } from './status/status-about.ts';
 
 export type OperatorViewOptions = Pick<OperatorContext, 'version' | 'issueToken'> & {
   readonly metrics: Metrics;
@@ -40,18 +41,19 @@ export function createOperatorView(
   runtime: Runtime,
   { metrics, version, issueToken }: OperatorViewOptions,
 ): OperatorView {
-  const context: OperatorContext = { runtime, version, issueToken, confirmedReads: new Turns() };
+  const sharedAnswers = new SharedAnswers();
+  const context: OperatorContext = { runtime, version, issueToken, sharedAnswers };
   const direct = bound(context, questions);
   const listeners = new Set<(event: ClusterEvent) => void>();
   return {
     ...direct,
-    ...bound(direct, derived),
+    ...bound({ ...direct, ...bound(context, { statusAbout }) }, derived),
     ...bound(context, ORDERS),
     ownStatus: () => clusterStatus(runtime, version),
-    async metrics() {
-      const { data, appliedIndex } = await direct.status({ current: false });
-      return await metrics.text(data, appliedIndex);
-    },
+    metrics: () =>
+      sharedAnswers.get('metrics', () =>
+        metrics.text(clusterStatus(runtime, version), runtime.driver.replica.appliedIndex),
+      ),
     subscribe(listener) {
       listeners.add(listener);
       return () => listeners.delete(listener);

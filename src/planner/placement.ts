@@ -126,32 +126,39 @@ function judge(question: PlacementQuestion, member: MemberState): Candidate {
   );
   const failures = faults.length;
   const quarantined = isQuarantined(question.state, node);
-  const known = { node, failures, quarantined };
-  const no = (code: string, why: string): Candidate => ({ ...known, eligible: false, code, why });
+  const verdict = (code: string | null, why: string): Candidate => ({
+    node,
+    failures,
+    quarantined,
+    eligible: code === null,
+    code,
+    why,
+  });
   const { state, group } = question;
   const excluded = exclusion(state, group, member);
-  if (excluded !== null) return no(excluded.code, excluded.why);
+  if (excluded !== null) return verdict(excluded.code, excluded.why);
   const seen = nodeView(question.view, node);
-  if (seen?.state !== 'alive') return no('NODE_DEAD', seen === null ? 'never seen' : 'not heard');
+  if (seen?.state !== 'alive')
+    return verdict('NODE_DEAD', seen === null ? 'never seen' : 'not heard');
   if (!isHeardBy(question.view, seen)) {
-    return no('DOES_NOT_HEAR_LEADER', `gets no heartbeat from ${question.view.self}`);
+    return verdict('DOES_NOT_HEAR_LEADER', `gets no heartbeat from ${question.view.self}`);
   }
   const clash = clashFor(question.state, question.group, node);
-  if (clash !== null) return no('INITIATOR_CLASH', clash);
+  if (clash !== null) return verdict('INITIATOR_CLASH', clash);
   const missing = missingVolume(state, group, node);
-  if (missing !== null) return no('VOLUME_NOT_MOUNTED', `has not mounted volume ${missing}`);
+  if (missing !== null) return verdict('VOLUME_NOT_MOUNTED', `has not mounted volume ${missing}`);
   const stale = mirrorObjection(state, group.definition, node);
-  if (stale !== null) return no(stale.code, stale.why);
+  if (stale !== null) return verdict(stale.code, stale.why);
   const ineligible = ineligibility(question, seen);
-  if (ineligible !== null) return no(ineligible.code, ineligible.why);
+  if (ineligible !== null) return verdict(ineligible.code, ineligible.why);
   const against = objection(question.state, question.group, node);
   const mayDisplace = against !== null && !question.isPlanned;
   const displaces = (mayDisplace ? groupsInTheWay(state, group, node) : []).map(
     ({ definition }) => definition.group,
   );
-  if (against !== null && displaces.length === 0) return no(against.code, against.why);
+  if (against !== null && displaces.length === 0) return verdict(against.code, against.why);
   const lasting = lastingFailure(question.group, node);
-  if (lasting !== null) return no('GIVEN_UP', `failed with ${lasting.code}`);
+  if (lasting !== null) return verdict('GIVEN_UP', `failed with ${lasting.code}`);
   const last = faults.at(-1);
   const warning = warningAbout(question.view, group, node);
   const buts = [
@@ -163,7 +170,7 @@ function judge(question: PlacementQuestion, member: MemberState): Candidate {
     ...(quarantined ? ['is in quarantine: it died several times lately'] : []),
   ];
   const why = buts.length === 0 ? 'eligible' : `eligible, but ${buts.join(', and ')}`;
-  return { ...known, eligible: true, code: null, why, ...(displaces.length > 0 && { displaces }) };
+  return displaces.length === 0 ? verdict(null, why) : { ...verdict(null, why), displaces };
 }
 
 /**

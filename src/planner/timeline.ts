@@ -30,11 +30,12 @@ export function timelines(
   history: readonly HistoryEntry[],
   { volumes = false } = {},
 ): readonly Timeline[] {
+  const byEpoch = Map.groupBy(history, ({ epoch }) => epoch);
   return history.flatMap((line, at) => {
     if (volumes && line.event === 'volume-expelled') return [recovery(line, history.slice(at))];
     if (line.event !== 'assigned' || line.group === null || line.node === null) return [];
     const { group, epoch, node, from } = line;
-    const later = history.filter((other) => other.group === group && other.epoch === epoch);
+    const later = byEpoch.get(epoch)?.filter((other) => other.group === group) ?? [];
     const timings = later.flatMap((other) => other.timings).toSorted(byPhase);
     const parts = [line.evidence === null ? '' : asText(line.evidence), outcomeOf(later)];
     return [

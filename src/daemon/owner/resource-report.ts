@@ -38,7 +38,11 @@ const WARNING =
   /^\S+: (?:FILESYSTEM_(?:FILLING|FULL|HIDDEN)|APPLICATION_DEGRADED|PROBE_\w+|SERVICE_\w+|PATH_NOT_TRUSTED) (.*)/;
 
 type Definitions = readonly ResourceDefinition[];
-type Condition = { readonly state: string; readonly code: string | null; readonly detail?: string };
+export type Condition = {
+  readonly state: string;
+  readonly code: string | null;
+  readonly detail?: string;
+};
 /** `warning` says how full a file system is, or why an application is degraded. */
 type Reported = Condition & {
   readonly warning?: string | undefined;

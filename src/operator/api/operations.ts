@@ -30,6 +30,11 @@ export const OPERATIONS = {
     input: 'Current',
     data: 'ClusterStatus',
   },
+  statusDigest: {
+    route: 'GET /v1/status/digest',
+    summary: 'A short text that changes with the status and the history, but not as time passes',
+    data: 'StatusDigest',
+  },
   members: {
     route: 'GET /v1/members',
     summary: 'The members and their interconnects, as this node sees them',

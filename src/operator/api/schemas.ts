@@ -584,6 +584,7 @@ export const SCHEMAS = {
   Answer: envelope,
   Problem: z.object(rfc9457).partial().extend(problem),
   ClusterStatus: clusterStatus,
+  StatusDigest: text.describe('compare it only with another one from the same node'),
   MemberStatus: memberStatus,
   GroupStatus: groupStatus,
   VolumeStatus: volumeStatus,

@@ -6,6 +6,7 @@
  */
 import type { GroupDefinition } from '../../cluster/definition.ts';
 import { hasLegs } from '../../cluster/mirror.ts';
+import { onceForEach } from '../../lib/map.ts';
 import { HIDDEN } from '../../lib/secrets.ts';
 import type { Access } from './access.ts';
 
@@ -14,6 +15,14 @@ export type Writer = (answer: unknown) => string;
 export function writerFor(access: Access): Writer {
   const shown = access === 'admin' ? undefined : withoutValues;
   return (answer) => JSON.stringify(answer, shown);
+}
+
+const bytesByAccess = onceForEach((_answer: object) => new Map<Access, Buffer>());
+
+/** Clients that share an answer also share its bytes, but only if they have the same rights. */
+export function bytesOf(answer: object, access: Access): Buffer {
+  const write = () => Buffer.from(writerFor(access)(answer));
+  return bytesByAccess(answer).getOrInsertComputed(access, write);
 }
 
 export function hasHiddenValues({ resources }: Pick<GroupDefinition, 'resources'>): boolean {

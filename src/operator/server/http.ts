@@ -43,7 +43,12 @@ const STATUSES: Partial<Readonly<Record<ProblemCode, number>>> = {
   INTERNAL: 500,
 };
 
-export function send(response: ServerResponse, type: string, body: string, status = 200): void {
+export function send(
+  response: ServerResponse,
+  type: string,
+  body: string | Buffer,
+  status = 200,
+): void {
   response.writeHead(status, { 'content-type': type, 'content-length': Buffer.byteLength(body) });
   response.end(body);
 }

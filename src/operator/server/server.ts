@@ -22,7 +22,7 @@ import type { Daemon } from '../api/operator.ts';
 import { EXPOSITION_TYPE } from '../metrics/metrics.ts';
 import { type Access, type AccessRules, accessOf, OPEN, socketRights } from './access.ts';
 import { authorOf } from './author.ts';
-import { writerFor } from './disclosure.ts';
+import { bytesOf, writerFor } from './disclosure.ts';
 import { EventStream } from './event-stream.ts';
 import { badRequest, readBody, send, sendProblem } from './http.ts';
 import { pace, socketOf } from './paced-connection.ts';
@@ -137,7 +137,6 @@ export class OperatorServer {
     const { method = '', url = '', headers } = request;
     const permitted = access === 'admin' || (access === 'read-only' && method === 'GET');
     if (!permitted) throw new HoldfastError('NOT_PERMITTED', { uid: peer.uid, access, method });
-    const write = writerFor(access);
     const [path = '', search = ''] = url.split(/\?(.*)/s);
     switch (`${method} ${path}`) {
       case `GET ${PLAIN_PATHS.events}`:
@@ -154,7 +153,8 @@ export class OperatorServer {
     const found = findRoute(method, path, response);
     const body = method === 'POST' ? await readBody(request, found.route.maxBodyBytes) : undefined;
     const asked = { query: querystring.parse(search), body, by: authorOf(headers, peer.uid) };
-    send(response, JSON_TYPE, write(await this.#limited(callDaemon(daemon, found, asked))));
+    const answer = await this.#limited(callDaemon(daemon, found, asked));
+    send(response, JSON_TYPE, bytesOf(answer, access));
   }
 
   #watch(response: ServerResponse, access: Access, lastEventId: string | undefined): void {

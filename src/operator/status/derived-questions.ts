@@ -1,32 +1,27 @@
 /** The questions whose answers follow from the status, the history and the snapshot. They need no driver. */
 import { HISTORY_LIMIT } from '../../cluster/state.ts';
 import { HoldfastError } from '../../lib/error.ts';
-import type { AnswerOf, Daemon, QuestionName, RequestOf } from '../api/operator.ts';
+import type {
+  Answer,
+  AnswerOf,
+  ClusterStatus,
+  Daemon,
+  QuestionName,
+  RequestOf,
+} from '../api/operator.ts';
 import { whyGroup as explainGroup, whyNode as explainNode } from '../explain/why.ts';
 import { whyTimeouts as explainTimeouts } from '../explain/why-timeouts.ts';
 import { whyVolume as explainVolume } from '../explain/why-volume.ts';
 import { latencies } from './latency.ts';
+import type { Subject } from './status-about.ts';
 
-type Source = Pick<Daemon, 'status' | 'history' | 'snapshot'>;
+type Source = Pick<Daemon, 'members' | 'history' | 'snapshot'> & {
+  statusAbout(subject: Subject): Promise<Answer<ClusterStatus>>;
+};
 type Derived<Name extends QuestionName> = (
   source: Source,
   request: RequestOf<Name>,
 ) => Promise<AnswerOf<Name>>;
-
-export const members: Derived<'members'> = async (source, request) => {
-  const status = await source.status(request);
-  return { ...status, data: status.data.members };
-};
-
-export const groups: Derived<'groups'> = async (source, request) => {
-  const status = await source.status(request);
-  return { ...status, data: status.data.groups };
-};
-
-export const volumes: Derived<'volumes'> = async (source, request) => {
-  const status = await source.status(request);
-  return { ...status, data: status.data.volumes ?? [] };
-};
 
 export const latency: Derived<'latency'> = latencies;
 
@@ -50,9 +45,9 @@ const SUBJECTS = {
   node: { explain: explainNode, unknown: 'UNKNOWN_NODE' },
 } as const;
 
-async function why(source: Source, kind: keyof typeof SUBJECTS, name: string) {
+async function why(source: Source, kind: Subject['kind'], name: string) {
   const [status, history] = await Promise.all([
-    source.status({ current: false }),
+    source.statusAbout({ kind, name }),
     source.history({ limit: HISTORY_LIMIT }),
   ]);
   const data = SUBJECTS[kind].explain(status.data, history.data, name);

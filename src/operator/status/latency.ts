@@ -14,15 +14,15 @@ const GOOD_FOR_MS = 1_000;
 const newest = new WeakMap<object, { atMs: number; links: Promise<LatencyStatus[]> }>();
 
 export async function latencies(
-  daemon: Pick<Daemon, 'status'>,
+  daemon: Pick<Daemon, 'members'>,
 ): Promise<Answer<readonly LatencyStatus[]>> {
-  const status = await daemon.status({ current: false });
+  const members = await daemon.members({ current: false });
   let measured = newest.get(daemon);
   if (measured === undefined || performance.now() - measured.atMs > GOOD_FOR_MS) {
-    measured = { atMs: performance.now(), links: measure(status.data.members) };
+    measured = { atMs: performance.now(), links: measure(members.data) };
     newest.set(daemon, measured);
   }
-  return { ...status, data: await measured.links };
+  return { ...members, data: await measured.links };
 }
 
 function measure(members: readonly MemberStatus[]): Promise<LatencyStatus[]> {

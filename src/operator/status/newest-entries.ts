@@ -7,9 +7,9 @@ export function newestEntries(
   history: readonly HistoryEntry[],
   { limit, group, volume, node }: RequestOf<'history'>,
 ): readonly HistoryEntry[] {
-  return history
-    .filter((entry) => group === undefined || entry.group === group)
-    .filter((entry) => volume === undefined || entry.volume === volume)
-    .filter((entry) => node === undefined || entry.node === node || entry.from === node)
-    .slice(-limit);
+  const matches = (entry: HistoryEntry) =>
+    (group === undefined || entry.group === group) &&
+    (volume === undefined || entry.volume === volume) &&
+    (node === undefined || entry.node === node || entry.from === node);
+  return history.filter(matches).slice(-limit);
 }

@@ -4,24 +4,35 @@ import { groupOf, memberOf } from '../../cluster/queries.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { overruns } from '../../planner/budget.ts';
 import { timelines as timelinesIn } from '../../planner/timeline.ts';
-import { answer, askNode, type Operation, READ_LIMIT_MS, stateOf, viewOf } from '../context.ts';
+import { digestOf } from '../api/status-digest.ts';
+import { answer, askNode, type Operation, stateOf, viewOf } from '../context.ts';
 import { outagesByEpoch } from '../explain/periods.ts';
 import { encryptionTrials } from './encryption-trials.ts';
 import { newestEntries } from './newest-entries.ts';
 import { notificationTrials } from './notification-trials.ts';
-import { clusterStatus } from './status.ts';
+import { labelled, read } from './read.ts';
+import { clusterStatus, groupStatuses, memberStatuses, volumesOf } from './status.ts';
 import { witnessStatus } from './witness-status.ts';
 
-/** `current` waits for a ReadIndex round. The answer is `stale` if that round does not finish in time. */
-export const status: Operation<'status'> = async (
-  { runtime, version, confirmedReads },
-  { current },
-) => {
-  const isConfirmed = current && (await runtime.confirmRead(READ_LIMIT_MS));
-  if (current) await confirmedReads.take();
-  const data = clusterStatus(runtime, version);
-  return { ...answer(runtime, data), stale: current ? !isConfirmed : !data.quorate };
-};
+export const status: Operation<'status'> = (context, { current }) =>
+  read(context, { name: 'status', current }, () => clusterStatus(context.runtime, context.version));
+
+export const members: Operation<'members'> = (context, { current }) =>
+  read(context, { name: 'members', current }, () =>
+    memberStatuses(context.runtime, context.version),
+  );
+
+export const groups: Operation<'groups'> = (context, { current }) =>
+  read(context, { name: 'groups', current }, () => groupStatuses(context.runtime));
+
+export const volumes: Operation<'volumes'> = (context, { current }) =>
+  read(context, { name: 'volumes', current }, () => volumesOf(context.runtime) ?? []);
+
+export const statusDigest: Operation<'statusDigest'> = ({ runtime, version, sharedAnswers }) =>
+  sharedAnswers.get('statusDigest', () => {
+    const whole = labelled(runtime, clusterStatus(runtime, version), 'unasked');
+    return { ...whole, data: digestOf(whole) };
+  });
 
 export const timelines: Operation<'timelines'> = async ({ runtime }, { group }) => {
   const outages = outagesByEpoch(stateOf(runtime).history);
@@ -44,7 +55,7 @@ export const invitations: Operation<'invitations'> = async ({ runtime }) =>
 export const snapshot: Operation<'snapshot'> = async ({ runtime }) =>
   answer(runtime, {
     state: { ...stateOf(runtime), history: [] },
-    isWitnessWell: !witnessStatus(runtime.driver, viewOf(runtime))?.problem,
+    isWitnessWell: !witnessStatus(runtime.driver, viewOf(runtime, []))?.problem,
     view: viewOf(runtime),
     timeouts: runtime.driver.config.timeouts,
     wallMs: runtime.world.wallMs(),

@@ -6,24 +6,26 @@
 
 import { bareTimeoutIn } from '../../cluster/bare-timeouts.ts';
 import { optionalIn } from '../../cluster/critical.ts';
-import type { Member } from '../../cluster/definition.ts';
+import type { GroupDefinition, Member } from '../../cluster/definition.ts';
 import { clashFor, clashOf } from '../../cluster/initiators.ts';
 import { mirrorObjection } from '../../cluster/mirror.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
-import { extensionOf } from '../../cluster/queries.ts';
+import { extensionOf, groupOf } from '../../cluster/queries.ts';
 import { repeatedRepairs } from '../../cluster/repairs.ts';
 import { routeStepsIn } from '../../cluster/routed.ts';
 import type { GroupState, HistoryEntry } from '../../cluster/state.ts';
 import { runDefinition, runsUpTo } from '../../cluster/up-to.ts';
 import { missingVolume, volumesUsedBy } from '../../cluster/volume-queries.ts';
 import type { NodeContext } from '../../daemon/context.ts';
-import { unpackResource } from '../../daemon/owner/resource-report.ts';
+import { type Condition, unpackResource } from '../../daemon/owner/resource-report.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
-import type { LocalGroup, OwnerWait, Preflight } from '../../detector/heartbeat.ts';
+import type { OwnerWait, Preflight } from '../../detector/heartbeat.ts';
 import { floodedNodes, isInDoubt } from '../../detector/reach.ts';
-import { nodeView, preflightFor, type View } from '../../detector/view.ts';
-import type { Epoch, GroupId, Interconnect, Millis, NodeId } from '../../lib/ids.ts';
+import { localGroup, nodeView, preflightFor, type View } from '../../detector/view.ts';
+import type { GroupId, Interconnect, Millis, NodeId } from '../../lib/ids.ts';
+import { onceForEach } from '../../lib/map.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
+import { withTiedGroups } from '../../planner/neighbours.ts';
 import { lastingFailure, warningAbout } from '../../planner/placement.ts';
 import { whyRestartIsUnsafe } from '../../planner/unsafe-restart.ts';
 import { votersOf } from '../../raft/configuration.ts';
@@ -34,7 +36,7 @@ import { parseCidr } from '../../resources/values.ts';
 import { verdictOf } from '../api/alerts.ts';
 import type { ClusterStatus, GroupStatus, LinkStatus, MemberStatus } from '../api/operator.ts';
 import { reasonText, servedEpochs } from '../explain/entry.ts';
-import { type Interruptions, interruptionsIn } from '../explain/planned.ts';
+import { interruptionsIn } from '../explain/planned.ts';
 import { failoverEstimate, lastTakeovers } from './failover-estimate.ts';
 import { mirrorStatuses, reportsByLeg, type SeenMirrors } from './mirror-status.ts';
 import { servedSinceIn } from './served-since.ts';
@@ -53,16 +55,77 @@ import {
 } from './why-not-served.ts';
 import { whyNoVote, witnessStatus } from './witness-status.ts';
 
-export function clusterStatus(runtime: Runtime, version: string): ClusterStatus {
-  const { driver, agents } = runtime;
-  const now = runtime.world.clock.now();
-  const view = driver.detection.view(now);
+/** What the parts of one status share. */
+type Moment = { readonly now: Millis; readonly view: View; readonly noQuorum: string };
+
+/** `only`: the reports of the nodes leave the other groups out, so the cost does not grow with those. */
+function momentOf({ driver, world }: Runtime, only?: readonly GroupId[]): Moment {
+  const now = world.clock.now();
+  const view = driver.detection.view(now, only);
+  return { now, view, noQuorum: whyNoQuorum(driver, view, now) };
+}
+
+/** `only`: the status and its verdict leave the other groups out. */
+export function clusterStatus(
+  runtime: Runtime,
+  version: string,
+  only?: readonly GroupId[],
+): ClusterStatus {
+  const { driver } = runtime;
   const { state } = driver.replica;
-  const raft = driver.raft.status();
-  const noQuorum = whyNoQuorum(driver, view, now);
-  const local = byGroup(nodeView(view, driver.config.node)?.groups ?? []);
-  const preflight = byGroup(driver.preflight.verdicts());
-  const waiting = byGroup(driver.leader.waiting);
+  // A group's ranking depends on the reports about the groups that must follow it.
+  const tied = only?.flatMap((name) => withTiedGroups(state, name));
+  const moment = momentOf(runtime, tied);
+  const status = {
+    node: driver.config.node,
+    version,
+    incarnation: driver.incarnation,
+    quorate: moment.noQuorum === '',
+    why: moment.noQuorum,
+    leader: driver.raft.leader,
+    role: driver.raft.role,
+    term: driver.raft.term,
+    commitIndex: driver.raft.commitIndex,
+    logStalled: driver.raft.status().diskStalled,
+    logProblem: driver.raft.logProblem,
+    listenProblems: [...(runtime.world.mesh.listenProblems?.() ?? [])],
+    timeouts: state.timing?.wanted,
+    noPulse: driver.pulse.missing(moment.now),
+    mode: state.mode,
+    members: memberStatuses(runtime, version, moment),
+    witness: witnessStatus(driver, moment.view),
+    refused: driver.leader.refused,
+    groups: groupStatuses(runtime, moment, only),
+    volumes: volumesOf(runtime, moment),
+  };
+  return { verdict: verdictOf(status), ...status };
+}
+
+export function isQuorate(runtime: Runtime): boolean {
+  return momentOf(runtime, []).noQuorum === '';
+}
+
+export function memberStatuses(
+  runtime: Runtime,
+  version: string,
+  { view }: Moment = momentOf(runtime, []),
+): readonly MemberStatus[] {
+  const { raft, members } = runtime.driver;
+  const facts = { view, raft: raft.status(), version };
+  return members.all.map((member) => memberStatus(runtime, facts, member));
+}
+
+export function volumesOf(runtime: Runtime, moment: Moment = momentOf(runtime, [])) {
+  return volumeStatuses({ ...moment, state: runtime.driver.replica.state });
+}
+
+export function groupStatuses(
+  runtime: Runtime,
+  { now, view, noQuorum }: Moment = momentOf(runtime),
+  only?: readonly GroupId[],
+): readonly GroupStatus[] {
+  const { driver, agents } = runtime;
+  const { state } = driver.replica;
   const facts = {
     driver,
     agents,
@@ -70,56 +133,48 @@ export function clusterStatus(runtime: Runtime, version: string): ClusterStatus 
     now,
     wallMs: runtime.world.wallMs(),
     noQuorum,
-    local,
-    preflight,
-    waiting,
+    preflight: byGroup(driver.preflight.verdicts(only)),
+    waiting: byGroup(driver.leader.waiting),
     waitTimes: byGroup(waitTimesOf(driver, view, now)),
     ownWaits: byGroup(agents.waits()),
     mirrors: { state, view, reports: reportsByLeg(view, runtime.mirrors.reports()) },
-    epochs: servedEpochs(state.history),
-    takeovers: lastTakeovers(state.history),
-    servedSince: servedSinceIn(state.history),
-    interruptions: interruptionsIn(state.history),
     noPulse: driver.pulse.missing(now),
-    retries: new Set(
-      state.history.flatMap((entry) => (reasonText(entry) === 'retry' ? entry.epoch : [])),
-    ),
+    past: pastIn(state.history),
   };
-  const status = {
-    node: driver.config.node,
-    version,
-    incarnation: driver.incarnation,
-    quorate: noQuorum === '',
-    why: noQuorum,
-    leader: driver.raft.leader,
-    role: driver.raft.role,
-    term: driver.raft.term,
-    commitIndex: driver.raft.commitIndex,
-    logStalled: raft.diskStalled,
-    logProblem: driver.raft.logProblem,
-    listenProblems: [...(runtime.world.mesh.listenProblems?.() ?? [])],
-    timeouts: state.timing?.wanted,
-    noPulse: facts.noPulse,
-    mode: state.mode,
-    members: driver.members.all.map((member) =>
-      memberStatus(runtime, { view, raft, version }, member),
-    ),
-    witness: witnessStatus(driver, view),
-    refused: driver.leader.refused,
-    groups: Object.values(state.groups).map((group) => groupStatus(facts, group)),
-    volumes: volumeStatuses({ state, view, noQuorum }),
-  };
-  return { verdict: verdictOf(status), ...status };
+  const groups = only?.flatMap((name) => groupOf(state, name) ?? []) ?? Object.values(state.groups);
+  return groups.map((group) => groupStatus(facts, group));
 }
+
+/** What the history says about the groups. It stays the same until the next entry. */
+const pastIn = onceForEach((history: readonly HistoryEntry[]) => ({
+  epochs: servedEpochs(history),
+  takeovers: lastTakeovers(history),
+  servedSince: servedSinceIn(history),
+  interruptions: interruptionsIn(history),
+  retries: new Set(history.flatMap((entry) => (reasonText(entry) === 'retry' ? entry.epoch : []))),
+}));
+
+/** The part of each resource's status that follows from its definition. */
+const describedResources = onceForEach(({ resources }: GroupDefinition) => {
+  const optional = optionalIn(resources);
+  const routeSteps = routeStepsIn(resources);
+  return resources.map(({ name: resource, type, parameters }) => ({
+    resource,
+    type,
+    ...(type === 'systemd' && { unit: String(parameters['unit']) }),
+    ...(type === 'floating-ip' && { address: parseCidr(parameters['address'])?.address }),
+    ...(optional.includes(resource) && { critical: false as const }),
+    ...(routeSteps.includes(resource) && { isRoute: true as const }),
+  }));
+});
 
 /** The groups that their owners do not serve, as this node sees them. A restart or a pause does not count. */
 export function groupsThatAreDown(runtime: Runtime): readonly GroupId[] {
-  const { groups } = clusterStatus(runtime, '');
   const hasFailed = ({ why, edit, orders = {} }: GroupStatus) =>
     edit !== undefined ||
     why.startsWith('STOP_BLOCKED') ||
     Object.values(orders).some(({ failure }) => failure !== null);
-  return groups
+  return groupStatuses(runtime)
     .filter((group) => group.owner !== null && !group.served && hasFailed(group))
     .map(({ group }) => group);
 }
@@ -259,15 +314,10 @@ type GroupFacts = SeenGroups & {
   readonly wallMs: Millis;
   readonly agents: Runtime['agents'];
   readonly noQuorum: string;
-  readonly epochs: ReadonlyMap<Epoch, boolean>;
-  readonly takeovers: ReadonlyMap<GroupId, HistoryEntry>;
-  readonly servedSince: ReturnType<typeof servedSinceIn>;
-  readonly interruptions: Interruptions;
+  readonly past: ReturnType<typeof pastIn>;
   readonly noPulse: readonly NodeId[];
-  readonly retries: ReadonlySet<Epoch>;
   readonly ownWaits: ReadonlyMap<GroupId, OwnerWait>;
   readonly mirrors: SeenMirrors;
-  readonly local: ReadonlyMap<GroupId, LocalGroup>;
   readonly preflight: ReadonlyMap<GroupId, Pick<Preflight, 'eligible' | 'code' | 'detail'>>;
 };
 
@@ -282,116 +332,116 @@ function isPinned({ members }: NodeContext, { definition, owner }: GroupState): 
   return members.all.every(({ node }) => allowsNode(policy, node) === (node === owner));
 }
 
-function plannedOf(
-  { interruptions }: GroupFacts,
-  group: GroupState,
-): Pick<GroupStatus, 'isPlanned'> {
+function isPlanned({ past }: GroupFacts, group: GroupState): boolean | undefined {
   const { definition, phase, releaseReason, failures, edit, orders = {} } = group;
   if (phase === 'serving') {
     const isRestarting = Object.values(orders).some(
       ({ verb, isDone }) => verb === 'restart' && !isDone,
     );
-    return { isPlanned: isRestarting || edit?.failure === null };
+    return isRestarting || edit?.failure === null;
   }
   const isFirstStart = phase === 'unowned' && releaseReason === 'boot' && failures.length === 0;
-  const isPlanned = interruptions.isPlanned(definition.group) ?? (isFirstStart || undefined);
-  return isPlanned === undefined ? {} : { isPlanned };
+  return past.interruptions.isPlanned(definition.group) ?? (isFirstStart || undefined);
 }
 
 function estimateOf(
   facts: GroupFacts,
   group: GroupState,
   candidates: GroupStatus['candidates'],
-): Pick<GroupStatus, 'failoverEstimate'> {
+): GroupStatus['failoverEstimate'] {
   // A group that runs with another one is barred only for as long as that one stays.
-  if (!candidates.some(({ code }) => code === null || code === 'NOT_WITH_GROUP')) return {};
-  const { driver, view, takeovers, noPulse } = facts;
+  if (!candidates.some(({ code }) => code === null || code === 'NOT_WITH_GROUP')) return undefined;
+  const { driver, view, past, noPulse } = facts;
   const { state, recoveryMs } = ownersReport(view, group) ?? {};
-  if (state !== 'serving' || recoveryMs === undefined) return {};
+  if (state !== 'serving' || recoveryMs === undefined) return undefined;
   const { node: self, timeouts } = driver.config;
   const hasPulse = !noPulse.some((node) => node === group.owner || self === group.owner);
-  const lastTakeover = takeovers.get(group.definition.group);
-  return {
-    failoverEstimate: failoverEstimate(group, { recoveryMs, lastTakeover, hasPulse, timeouts }),
-  };
+  const lastTakeover = past.takeovers.get(group.definition.group);
+  return failoverEstimate(group, { recoveryMs, lastTakeover, hasPulse, timeouts });
 }
 
-function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
-  const { driver, view, now } = facts;
-  const name = group.definition.group;
-  const owned = driver.groups.owned(name);
-  const mine = facts.preflight.get(name);
-  const preflight = driver.members.peers.flatMap((node) => {
-    const seen = nodeView(view, node);
-    // The last report of a dead node does not count.
-    const told = seen?.state === 'dead' ? null : preflightFor(seen, name);
-    return told === null ? [] : [{ ...told, node }];
-  });
-  const legTrouble = (node: NodeId) =>
-    mirrorObjection(driver.replica.state, group.definition, node)?.code;
-  const verified = [...(mine ? [{ ...mine, node: driver.config.node }] : []), ...preflight].filter(
-    ({ node }) => legTrouble(node) !== 'MIRROR_NO_LEG',
-  );
-  const mirrors = mirrorStatuses(facts.mirrors, group.definition);
-  const candidates = otherNodes(facts, group);
-  const volumes = volumesUsedBy(group.definition);
-  const report = ownersReport(view, group);
-  const stalled = ownersStall(view, group);
-  const mayBeUnreachable = group.owner !== null && isInDoubt(view, name, group.owner);
-  const flooded = floodedNodes(view, name);
-  const { disarmed } = driver.replica.state;
-  const extension = extensionOf(driver.replica.state, group);
-  const isCovered = owned !== undefined && driver.lease.covers(owned.run.epoch, now);
-  const { upTo } = group;
-  const leadersWait = facts.noQuorum === '' ? facts.waitTimes.get(name) : undefined;
-  // A follower may hear from the owner before the leader's next heartbeat takes this wait back.
-  const isWaitOver = leadersWait?.code === 'OWNER_NOT_RUNNING' && report?.state === 'serving';
-  const wait = isWaitOver ? undefined : leadersWait;
-  const ownerWait = ownerWaitOf(view, facts.ownWaits, group);
-  const unsafeRestart = whyRestartIsUnsafe(driver.replica.state, group);
-  const bareTimeout = bareTimeoutIn(driver.replica.state, group);
-  const repairs = repeatedRepairs(group, facts.wallMs);
-  const optional = optionalIn(group.definition.resources);
-  const routeSteps = routeStepsIn(group.definition.resources);
-  const running =
-    group.owner === null ? [] : runDefinition(group).resources.map((resource) => resource.name);
-  // An owner with a long lease needs no majority to know that it serves.
-  const noQuorum = isCovered && driver.lease.isExtended ? '' : facts.noQuorum;
-  const served = noQuorum === '' && isServed(facts, group);
-  const servedSince = served ? facts.servedSince(group) : undefined;
-  const conditionOf = (at: number) => {
+function resourceStatuses(facts: GroupFacts, group: GroupState): GroupStatus['resources'] {
+  const report = ownersReport(facts.view, group);
+  const running = group.owner === null ? [] : runDefinition(group).resources;
+  const positions = new Map(running.map(({ name }, at) => [name, at]));
+  const conditionOf = (at: number | undefined): Condition => {
+    if (at === undefined) return { state: 'stopped', code: null };
     const condition = unpackResource(report, at);
     // The new daemon calls a resource stopped until it has adopted it, although the resource keeps running.
     const isAwaited = condition.code === null && condition.state !== 'started';
     return isAwaited && isAdopting(facts, group) ? { state: 'adopting', code: null } : condition;
   };
+  return describedResources(group.definition).map(
+    ({ resource, type, unit, address, critical, isRoute }) => {
+      const { state, code, detail } = conditionOf(positions.get(resource));
+      return { resource, type, unit, address, critical, isRoute, state, code, detail };
+    },
+  );
+}
+
+function preflightStatuses(facts: GroupFacts, group: GroupState): GroupStatus['preflight'] {
+  const { driver, view } = facts;
+  const { state } = driver.replica;
+  const { group: name } = group.definition;
+  const verdictOfNode = (node: NodeId) => {
+    if (node === driver.config.node) return facts.preflight.get(name) ?? null;
+    const seen = nodeView(view, node);
+    // The last report of a dead node does not count.
+    return seen?.state === 'dead' ? null : preflightFor(seen, name);
+  };
+  const statuses = [driver.config.node, ...driver.members.peers].map((node) => {
+    const verdict = verdictOfNode(node);
+    const ofLeg = mirrorObjection(state, group.definition, node)?.code;
+    if (verdict === null || ofLeg === 'MIRROR_NO_LEG') return null;
+    const { eligible, code, detail } = verdict;
+    const barred = (code: string) => ({ node, eligible: false, code });
+    if (clashFor(state, group, node) !== null) return barred('INITIATOR_CLASH');
+    if (missingVolume(state, group, node) !== null) return barred('VOLUME_NOT_MOUNTED');
+    if (eligible && ofLeg !== undefined) return barred(ofLeg);
+    if (eligible && lastingFailure(group, node) !== null) return barred('GIVEN_UP');
+    return { node, eligible, code: code ?? warningAbout(view, group, node), detail };
+  });
+  return statuses.filter((status) => status !== null);
+}
+
+const unlessEmpty = <T>(list: readonly T[]) => (list.length === 0 ? undefined : list);
+
+function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
+  const { driver, view, now } = facts;
+  const { state } = driver.replica;
+  const { edit, owner, upTo } = group;
+  const name = group.definition.group;
+  const owned = driver.groups.owned(name);
+  const candidates = otherNodes(facts, group);
+  const stalled = ownersStall(view, group);
+  const mayBeUnreachable = owner !== null && isInDoubt(view, name, owner);
+  const isCovered = owned !== undefined && driver.lease.covers(owned.run.epoch, now);
+  const leadersWait = facts.noQuorum === '' ? facts.waitTimes.get(name) : undefined;
+  // A follower may hear from the owner before the leader's next heartbeat takes this wait back.
+  const isWaitOver =
+    leadersWait?.code === 'OWNER_NOT_RUNNING' && ownersReport(view, group)?.state === 'serving';
+  const wait = isWaitOver ? undefined : leadersWait;
+  // An owner with a long lease needs no majority to know that it serves.
+  const noQuorum = isCovered && driver.lease.isExtended ? '' : facts.noQuorum;
+  const served = noQuorum === '' && isServed(facts, group);
+  // JSON leaves out a field that is undefined. A spread for each such field would be slow.
   return {
     group: name,
     mode: upTo !== undefined && group.mode === 'online' ? 'maintenance' : group.mode,
-    ...(upTo !== undefined && { upTo: { resource: upTo, isUp: isUpTo(facts, group) } }),
+    upTo: upTo === undefined ? undefined : { resource: upTo, isUp: isUpTo(facts, group) },
     phase: group.phase,
-    owner: group.owner,
+    owner,
     epoch: group.epoch,
     previousOwner: group.previousOwner,
-    reason: facts.retries.has(group.epoch) ? 'retry' : group.reason,
+    reason: facts.past.retries.has(group.epoch) ? 'retry' : group.reason,
     why: noQuorum === '' ? whyNotServed(facts, group) : noQuorum,
     served,
     servedEpoch: group.servedEpoch,
-    ...(servedSince && { servedSince }),
-    ...(!served && plannedOf(facts, group)),
-    resources: group.definition.resources.map(({ name: resource, type, parameters }) => ({
-      resource,
-      type,
-      ...(type === 'systemd' && { unit: String(parameters['unit']) }),
-      ...(type === 'floating-ip' && { address: parseCidr(parameters['address'])?.address }),
-      ...(optional.includes(resource) && { critical: false as const }),
-      ...(routeSteps.includes(resource) && { isRoute: true as const }),
-      ...(running.includes(resource)
-        ? conditionOf(running.indexOf(resource))
-        : { state: 'stopped', code: null }),
-    })),
+    servedSince: served ? facts.past.servedSince(group) : undefined,
+    isPlanned: served ? undefined : isPlanned(facts, group),
+    resources: resourceStatuses(facts, group),
     local: {
-      state: facts.local.get(name)?.state ?? 'stopped',
+      state: localGroup(nodeView(view, driver.config.node), name)?.state ?? 'stopped',
       epoch: owned?.run.epoch ?? 0,
       leaseRemainingMs: isCovered ? driver.lease.remainingMs(now) : null,
       resources: (owned?.resources.states() ?? []).map((resource) => ({
@@ -403,47 +453,32 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     },
     failures: group.failures.map((failure) => ({
       ...failure,
-      hadServed: facts.epochs.get(failure.epoch),
+      hadServed: facts.past.epochs.get(failure.epoch),
     })),
-    ...(repairs && { repairs }),
+    repairs: repeatedRepairs(group, facts.wallMs) ?? undefined,
     locationPreference: group.locationPreference,
-    ...(group.pending && { pending: true }),
-    ...(group.edit &&
-      group.owner !== null && {
-        edit: {
-          failure: group.edit.failure,
-          ...(group.edit.newPrograms && { newPrograms: group.edit.newPrograms }),
-        },
-      }),
-    ...(group.failedEdit && { failedEdit: group.failedEdit }),
-    ...(group.orders && group.owner !== null && { orders: group.orders }),
-    ...(disarmed && { disarmed }),
-    ...(extension && { extension }),
-    ...(stalled && { stalled }),
-    ...((!served || stalled) && {
-      unservedMs: driver.detection.unservedMs(name, group.servedEpoch, now),
-    }),
-    ...(mayBeUnreachable && stalled === undefined && { mayBeUnreachable }),
-    ...(flooded.length > 0 && { flooded }),
-    ...(wait && { wait: { code: wait.code, lastedMs: wait.lastedMs, leftMs: wait.leftMs } }),
-    ...(ownerWait && { ownerWait }),
-    ...estimateOf(facts, group, candidates),
-    ...(unsafeRestart !== null && { unsafeRestart }),
-    ...(bareTimeout !== null && { bareTimeout }),
-    ...(isPinned(driver, group) && { pinned: true }),
-    ...(volumes.length > 0 && { volumes }),
-    ...(mirrors.length > 0 && { mirrors }),
+    pending: group.pending ? true : undefined,
+    edit:
+      edit && owner !== null ? { failure: edit.failure, newPrograms: edit.newPrograms } : undefined,
+    failedEdit: group.failedEdit,
+    orders: owner === null ? undefined : group.orders,
+    disarmed: state.disarmed,
+    extension: extensionOf(state, group) ?? undefined,
+    stalled,
+    unservedMs:
+      !served || stalled ? driver.detection.unservedMs(name, group.servedEpoch, now) : undefined,
+    mayBeUnreachable: (mayBeUnreachable && stalled === undefined) || undefined,
+    flooded: unlessEmpty(floodedNodes(view, name)),
+    wait: wait && { code: wait.code, lastedMs: wait.lastedMs, leftMs: wait.leftMs },
+    ownerWait: ownerWaitOf(view, facts.ownWaits, group),
+    failoverEstimate: estimateOf(facts, group, candidates),
+    unsafeRestart: whyRestartIsUnsafe(state, group) ?? undefined,
+    bareTimeout: bareTimeoutIn(state, group) ?? undefined,
+    pinned: isPinned(driver, group) || undefined,
+    volumes: unlessEmpty(volumesUsedBy(group.definition)),
+    mirrors: unlessEmpty(mirrorStatuses(facts.mirrors, group.definition)),
     unmanaged: group.unmanaged,
     candidates,
-    preflight: verified.map(({ node, eligible, code, detail }) => {
-      const barred = (code: string) => ({ node, eligible: false, code });
-      if (clashFor(driver.replica.state, group, node) !== null) return barred('INITIATOR_CLASH');
-      if (missingVolume(driver.replica.state, group, node) !== null)
-        return barred('VOLUME_NOT_MOUNTED');
-      const ofLeg = legTrouble(node);
-      if (eligible && ofLeg !== undefined) return barred(ofLeg);
-      if (eligible && lastingFailure(group, node) !== null) return barred('GIVEN_UP');
-      return { node, eligible, code: code ?? warningAbout(view, group, node), detail };
-    }),
+    preflight: preflightStatuses(facts, group),
   };
 }

@@ -21,6 +21,7 @@ import type {
   Timeline,
   VolumeStatus,
 } from '../../../src/operator/api/operator.ts';
+import { digestOf } from '../../../src/operator/api/status-digest.ts';
 import * as derived from '../../../src/operator/status/derived-questions.ts';
 import { newestEntries } from '../../../src/operator/status/newest-entries.ts';
 import type { ClusterSnapshot } from '../../../src/operator/what-if/what-if.ts';
@@ -187,6 +188,14 @@ export class FakeDaemon implements Daemon {
     return this.#answer(withVerdict(this.clusterStatus));
   }
 
+  async #part<T>(
+    request: RequestOf<'status'>,
+    partOf: (status: ClusterStatus) => T,
+  ): Promise<Answer<T>> {
+    const status = await this.status(request);
+    return { ...status, data: partOf(status.data) };
+  }
+
   timelines(options: RequestOf<'timelines'>): Promise<Answer<readonly Timeline[]>> {
     this.asked.push(['timelines', options]);
     if (options.group === 'ghost') throw new HoldfastError('UNKNOWN_GROUP', { group: 'ghost' });
@@ -228,9 +237,16 @@ export class FakeDaemon implements Daemon {
   readonly restartGroup = this.#order('restartGroup', { epoch: 1 });
   readonly orderResource = this.#order('orderResource', { epoch: 1, id: 1 });
 
-  readonly members: Daemon['members'] = (request) => derived.members(this, request);
-  readonly groups: Daemon['groups'] = (request) => derived.groups(this, request);
-  readonly volumes: Daemon['volumes'] = (request) => derived.volumes(this, request);
+  readonly members: Daemon['members'] = (request) => this.#part(request, ({ members }) => members);
+  readonly groups: Daemon['groups'] = (request) => this.#part(request, ({ groups }) => groups);
+  readonly volumes: Daemon['volumes'] = (request) =>
+    this.#part(request, ({ volumes = [] }) => volumes);
+  readonly statusAbout = () => this.status({ current: false });
+  readonly statusDigest: Daemon['statusDigest'] = async () => {
+    this.asked.push(['statusDigest', {}]);
+    const status = await this.#answer(withVerdict(this.clusterStatus));
+    return { ...status, data: digestOf(status) };
+  };
   readonly latency: Daemon['latency'] = (request) => derived.latency(this, request);
   readonly whyGroup: Daemon['whyGroup'] = (request) => derived.whyGroup(this, request);
   readonly whyVolume: Daemon['whyVolume'] = (request) => derived.whyVolume(this, request);

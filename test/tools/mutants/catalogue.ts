@@ -8,6 +8,7 @@ import { type Mutant, mutated } from './mutant.ts';
 import { NEEDLESS_HARM } from './needless-harm.ts';
 import { RAFT } from './raft/index.ts';
 import { REPLICA } from './replica.ts';
+import { SHARED_ANSWERS } from './shared-answers.ts';
 import { SYSTEM } from './system/index.ts';
 import { editsOf } from './system/system-mutant.ts';
 
@@ -17,6 +18,7 @@ export const HUNTED_BY_TESTS: readonly Mutant[] = [
   ...NEEDLESS_HARM,
   ...LEADER,
   ...REPLICA,
+  ...SHARED_ANSWERS,
 ];
 
 const ALL = [...HUNTED_BY_TESTS, ...CONTROLS, ...LAB_ONLY, ...SYSTEM.flatMap(editsOf)];
