@@ -6,8 +6,7 @@
  * Node refuses to run TypeScript below node_modules, so an installed package must be bundled. The bundler
  * (`config/package/bundle.ts`) defines `HOLDFAST_BUNDLED_VERSION`.
  */
-import { spawn } from 'node:child_process';
-import { existsSync, realpathSync } from 'node:fs';
+import { existsSync, realpathSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 // Without a listener, Node answers this signal with a debugger that every local user can reach.
@@ -63,13 +62,14 @@ if (!bundled && /[\\/]node_modules[\\/]/.test(here)) {
   );
 } else if (isNodeFit && needsOptions) {
   if (cpuShare() < LEAST_CPU_SHARE) await hurry();
-  restartWith(process.execPath, ...process.execArgv, ...DAEMON_OPTIONS);
+  await restartWith(process.execPath, ...process.execArgv, ...DAEMON_OPTIONS);
 } else if (isNodeFit && process.argv[2] === '--release-mirrors') {
   // Only the guardian's program runs this.
   const { main } = await import('./daemon/mirror/io/release-mirrors.ts');
   await main(process.argv.slice(3));
 } else if (isNodeFit) {
   const endSignal = firstEndSignal();
+  if (!bundled && !isDaemon) keepCompiledCode();
   const { runCommandLine } = await import('./cli/main.ts');
   await runCommandLine(process.argv.slice(2), async () => {
     const { main } = await import('./main.ts');
@@ -78,13 +78,23 @@ if (!bundled && /[\\/]node_modules[\\/]/.test(here)) {
 } else {
   const node = fileURLToPath(new URL('../node_modules/node/bin/node', import.meta.url));
   // After a `git pull`, the project's own Node may be the one that is too old.
-  if (existsSync(node) && realpathSync(node) !== process.execPath) restartWith(node);
+  if (existsSync(node) && realpathSync(node) !== process.execPath) await restartWith(node);
   else {
     fail(
       `holdfast needs Node ${LEAST_MAJOR}.${LEAST_MINOR} or newer; this is ${process.versions.node}`,
       'run `npm install` beside package.json, which brings the right one, or install a newer Node',
     );
   }
+}
+
+/**
+ * Without a cache, each command of a checkout would strip the types of its sources again. Node runs what it finds in
+ * the cache, so that lies in the checkout, and only the checkout's owner uses it. NODE_COMPILE_CACHE has precedence.
+ */
+function keepCompiledCode() {
+  if (statSync(here).uid !== process.geteuid()) return;
+  const cache = fileURLToPath(new URL('../node_modules/.cache/holdfast-command', import.meta.url));
+  process.getBuiltinModule('node:module').enableCompileCache(cache);
 }
 
 /** Since this process began. */
@@ -119,10 +129,11 @@ function firstEndSignal() {
  * @param {string} node
  * @param {string[]} options
  */
-function restartWith(node, ...options) {
+async function restartWith(node, ...options) {
   const args = [...options, here, ...process.argv.slice(2)];
   // `execve` keeps the pid and does not return. An older Node needs a child process.
   if (typeof process.execve === 'function') process.execve(node, [node, ...args], process.env);
+  const { spawn } = await import('node:child_process');
   const child = spawn(node, args, { stdio: 'inherit' });
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGUSR1', 'SIGUSR2']) {
     process.on(signal, () => child.kill(signal));

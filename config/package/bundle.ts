@@ -1,5 +1,5 @@
 /**
- * The program as it is installed: `holdfast.js` (everything, one file), `guardian.js` (small, so that
+ * The program as it is installed: `holdfast.js` with its parts (`parts.ts`), `guardian.js` (small, so that
  * it starts at once and outlives the daemon in little memory), `unmounter.js`, `emulated-storage.js` (a disk for the
  * demonstration), and beside them the two native modules, which no bundler can take in.
  */
@@ -15,14 +15,18 @@ import {
 import { createRequire, isBuiltin } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { build, type Plugin } from 'esbuild';
+import { type BuildOptions, build, type Plugin } from 'esbuild';
+import { PROBLEMS } from '../../src/lib/problems.ts';
 import { INSTALLED, type Native } from './native.ts';
+import { type Parts, partsOf } from './parts.ts';
 
 export const root = fileURLToPath(new URL('../..', import.meta.url));
 const require = createRequire(join(root, 'package.json'));
 
-const ENTRIES = {
-  holdfast: 'src/holdfast.js',
+const PROGRAM = 'src/holdfast.js';
+
+/** Each is one file, and shares nothing with the others. */
+const SMALL_PROGRAMS = {
   guardian: 'src/lease/guardian/main.ts',
   unmounter: join(root, 'src/linux/disk/unmounter/main.js'),
   witness: join(root, 'src/daemon/witness/io/network/main.ts'),
@@ -78,21 +82,48 @@ const lazyBuiltins: Plugin = {
 };
 
 /** With `import { z }` the bundler keeps all of zod, with its messages in fifty languages. */
-const smallZod: Plugin = {
-  name: 'small-zod',
-  setup({ onLoad }) {
-    onLoad({ filter: /\.ts$/ }, ({ path }) => ({
-      contents: readFileSync(path, 'utf8').replace('import { z } from', 'import * as z from'),
-      loader: 'ts',
-    }));
-  },
-};
+function withSmallZod(text: string): string {
+  return text.replace('import { z } from', 'import * as z from');
+}
+
+function rewriting(rewrite: Parts['redirect']): Plugin {
+  return {
+    name: 'rewriting',
+    setup({ onLoad }) {
+      onLoad({ filter: /\.ts$|src.holdfast\.js$/ }, ({ path }) => ({
+        contents: rewrite(withSmallZod(readFileSync(path, 'utf8')), path),
+        loader: 'ts',
+      }));
+    },
+  };
+}
 
 /** Holdfast uses neither prom-client's push gateway nor its aggregation. They would load TLS and `node:cluster`. */
 const smallPromClient: Plugin = {
   name: 'small-prom-client',
   setup({ onLoad }) {
     onLoad({ filter: /prom-client.lib.(pushgateway|cluster)\.js$/ }, () => ({ contents: '' }));
+  },
+};
+
+/** Commander can start a subcommand as a program of its own. Holdfast has none, and each command would pay for it. */
+const smallCommander: Plugin = {
+  name: 'small-commander',
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /^node:child_process$/ }, ({ path, importer }) =>
+      importer.includes('/node_modules/commander/') ? { path, namespace: 'unused' } : undefined,
+    );
+    onLoad({ filter: /.*/, namespace: 'unused' }, () => ({ contents: 'export default {};' }));
+  },
+};
+
+/** Every command loads the problem codes. V8 reads them faster as JSON than as code. */
+const problemsAsJson: Plugin = {
+  name: 'problems-as-json',
+  setup({ onLoad }) {
+    onLoad({ filter: /src.lib.all-problems\.ts$/ }, () => ({
+      contents: `export const PROBLEMS = JSON.parse(${JSON.stringify(JSON.stringify(PROBLEMS))});`,
+    }));
   },
 };
 
@@ -118,9 +149,8 @@ export async function bundle({
   native = INSTALLED,
 }: Bundle): Promise<void> {
   rmSync(outDirectory, { recursive: true, force: true });
-  await build({
+  const common: BuildOptions = {
     absWorkingDir: source,
-    entryPoints: onlyWitness ? { witness: ENTRIES.witness } : { ...ENTRIES },
     outdir: outDirectory,
     bundle: true,
     platform: 'node',
@@ -134,8 +164,24 @@ export async function bundle({
     banner: { js: BANNER },
     define: { HOLDFAST_BUNDLED_VERSION: JSON.stringify(version) },
     external: [DATABASE_BINDING, 'koffi'],
-    plugins: [databaseBinding, lazyBuiltins, ...plugins, smallZod, smallPromClient],
-  });
+  };
+  const shared = [databaseBinding, lazyBuiltins, ...plugins, smallPromClient];
+  const buildWhole = (entryPoints: Record<string, string>) =>
+    build({ ...common, entryPoints, plugins: [...shared, rewriting((text) => text)] });
+  const buildInParts = async () => {
+    const { redirect, plugin } = await partsOf(source, PROGRAM);
+    await build({
+      ...common,
+      entryPoints: { holdfast: PROGRAM },
+      splitting: true,
+      chunkNames: 'holdfast-[hash]',
+      plugins: [smallCommander, problemsAsJson, ...shared, plugin, rewriting(redirect)],
+    });
+  };
+  if (onlyWitness) await buildWhole({ witness: SMALL_PROGRAMS.witness });
+  // An earlier release is one file, as it was in its packages. Benchmarks compare with that.
+  else if (source !== root) await buildWhole({ holdfast: PROGRAM, ...SMALL_PROGRAMS });
+  else await Promise.all([buildInParts(), buildWhole(SMALL_PROGRAMS)]);
   // Without it Node reads each file twice: first as what it is not.
   writeFileSync(join(outDirectory, 'package.json'), '{ "type": "module" }\n');
   copyKoffi(outDirectory, native);

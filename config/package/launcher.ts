@@ -16,7 +16,8 @@ export function launcher(name: string, { options = [], cache }: LauncherOptions 
   const script = `"\${here%/libexec/*}/lib/\${here##*/}/${name}.js"`;
   return [
     '#!/bin/sh',
-    'here=$(dirname "$(readlink -f "$0")")',
+    'self=$(readlink -f "$0")',
+    `here=\${self%/*}`,
     ...(cache === undefined ? [] : [useCache]),
     ['exec "$here/node"', NO_DEBUGGER, ...options, script, '"$@"'].join(' '),
     '',

@@ -42,14 +42,14 @@ const ADVICE: readonly (readonly [words: readonly string[], advice: string])[] =
 /** People also try these below the noun `group`. */
 const GROUP_VERBS = ['start', 'stop', 'restart', 'reload', 'move', 'delete', 'show', 'status'];
 
-/** Adds a hidden command for each word. Call it after all other commands are added. */
-export function addGuesses(program: Command): void {
-  const group = program.commands.filter((command) => command.name() === 'group');
-  for (const parent of [program, ...group])
-    for (const [words, advice] of ADVICE) for (const word of words) refuse(parent, word, advice);
-  for (const parent of group)
-    for (const verb of GROUP_VERBS)
-      refuse(parent, verb, `Leave the noun out: \`holdfast ${verb}\`.`);
+/** Adds a hidden command for each word. */
+export function addGuesses(parent: Command): void {
+  for (const [words, advice] of ADVICE) for (const word of words) refuse(parent, word, advice);
+}
+
+export function addGroupGuesses(group: Command): void {
+  addGuesses(group);
+  for (const verb of GROUP_VERBS) refuse(group, verb, `Leave the noun out: \`holdfast ${verb}\`.`);
 }
 
 function refuse(parent: Command, word: string, advice: string): void {

@@ -314,14 +314,15 @@ const MAIN_HELP = `To edit a group:  holdfast show db > db.yaml; editor db.yaml;
 \`holdfast problems --help\` lists the exit statuses, and \`holdfast run --help\` the environment.`;
 
 export function addLongHelp(program: Command): void {
-  program.addHelpText('after', `\n${MAIN_HELP}`);
-  for (const command of program.commands) addText(command, command.name());
+  program.addHelpText('afterAll', ({ command }) => {
+    const text = command === program ? MAIN_HELP : LONG_HELP[wordsOf(command).join(' ')];
+    return text === undefined ? '' : `\n${text}`;
+  });
 }
 
-function addText(command: Command, name: string): void {
-  const text = LONG_HELP[name];
-  if (text !== undefined) command.addHelpText('after', `\n${text}`);
-  for (const verb of command.commands) addText(verb, `${name} ${verb.name()}`);
+/** The words that follow `holdfast`, such as `config check`. */
+function wordsOf(command: Command): readonly string[] {
+  return command.parent === null ? [] : [...wordsOf(command.parent), command.name()];
 }
 
 /** The subcommands that the help lists, without `help` itself. */

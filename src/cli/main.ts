@@ -5,7 +5,7 @@ import { problemOf } from './command.ts';
 import { EXIT, type ExitCode, exitCodeOf } from './exit-codes.ts';
 import { failedCheck } from './inspect/check.ts';
 import type { LoadDaemon } from './local.ts';
-import { createProgram } from './program.ts';
+import { createParser } from './program.ts';
 import { renderError } from './render/faults.ts';
 import { harmless, terminalOf } from './render/terminal.ts';
 import { explainMissingDaemon } from './setup/systemd-unit.ts';
@@ -20,7 +20,7 @@ export async function runCommandLine(argv: readonly string[], daemon: LoadDaemon
     process.exitCode = code;
   };
   try {
-    await createProgram(releaseVersion(), ended, daemon).parseAsync(argv, { from: 'user' });
+    await createParser(releaseVersion(), ended, daemon).parseAsync(argv, { from: 'user' });
   } catch (error) {
     ended(report(explainMissingDaemon(error), argv));
   }

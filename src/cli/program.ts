@@ -5,14 +5,15 @@
  * then, so that `holdfast status` starts quickly and the daemon stays small.
  */
 
-import { Command, Option } from 'commander';
+import { type Command, Option } from 'commander';
 import { WITNESS_OPTIONS } from '../daemon/witness/io/network/argv.ts';
 import { type CommandContext, contextOf } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
-import { addGuesses } from './guesses.ts';
+import { addGroupGuesses, addGuesses } from './guesses.ts';
 import { addLongHelp, visibleVerbs } from './help.ts';
 import type { LoadDaemon } from './local.ts';
 import { collect, count, duration, durationOption, integer, waiting } from './option-values.ts';
+import { Parser } from './parser.ts';
 import { SERVICE_FILE, USUAL_DIRECTORY } from './setup/systemd-unit.ts';
 
 type Action = (context: CommandContext, ...args: never[]) => Promise<ExitCode>;
@@ -22,6 +23,7 @@ type Act = <Name extends string>(
   name: Name,
   ...first: unknown[]
 ) => (...args: unknown[]) => Promise<void>;
+type AddCommands = (parent: Command, act: Act) => void;
 
 const verbs = () => import('./groups/group-verbs.ts');
 const local = () => import('./local.ts');
@@ -38,13 +40,18 @@ const PUBLIC = [
 ] as const;
 const DEVICE = ['<device>', '/dev/…, an identity (naa.6001405…), or emulated:SOCKET#LUN'] as const;
 
+/** With all commands declared, as a manual needs them. */
+export function createProgram(...args: Parameters<typeof createParser>): Command {
+  return createParser(...args).declareUpTo();
+}
+
 /** `ended` receives the exit status of the command. `daemon` loads the code that `run` starts. */
-export function createProgram(
+export function createParser(
   version: string,
   ended: (code: ExitCode) => void,
   daemon: LoadDaemon,
-): Command {
-  const program = new Command('holdfast')
+): Parser {
+  const program = new Parser('holdfast')
     .description('An active/passive failover cluster for disks, IP addresses and applications')
     .version(version)
     .option('--socket <path>', 'default: /run/holdfast/holdfast.sock')
@@ -60,15 +67,15 @@ export function createProgram(
       ended(await action(contextOf(program.opts()), ...([...first, ...args] as never[])));
     };
   };
-  addQuestions(program.commandsGroup('Inspect the cluster:'), act);
-  addGroupVerbs(program.commandsGroup('Manage failover groups:'), act);
-  addDefinitions(program, act);
-  addRecipe(program, act);
-  addModes(program.commandsGroup('Maintain nodes:'), act);
-  addSetUp(program.commandsGroup('Set up a cluster:'), act, daemon);
-  addNouns(program.commandsGroup('More commands (see `holdfast NOUN --help`):'), act);
-  addHelp(program.commandsGroup('Get help:'), act);
-  addGuesses(program);
+  const section = (heading: string, ...adders: readonly AddCommands[]): void => {
+    for (const add of adders) program.addSection(() => add(program.commandsGroup(heading), act));
+  };
+  section('Inspect the cluster:', addOverviews, addExplanations, addTools);
+  section('Manage failover groups:', addGroupVerbs, addDefinitions, addRecipe);
+  section('Maintain nodes:', addModes);
+  section('Set up a cluster:', () => addSetUp(program, act, daemon));
+  section('More commands (see `holdfast NOUN --help`):', ...nouns());
+  section('Get help:', addHelp, addGuesses);
   addLongHelp(program);
   return program;
 }
@@ -87,8 +94,8 @@ function usageWithoutOptions(subcommand: Command): string {
 }
 
 /** Rare commands stand below a noun. The main help lists only their names. */
-function addNouns(program: Command, act: Act): void {
-  const nouns = [
+function nouns(): readonly AddCommands[] {
+  const rows = [
     ['group', 'Rare tasks for failover groups', addGroupTasks],
     ['member', 'Change the role of a node, or remove it', addMember],
     ['cluster', 'Tasks for the whole cluster, and disaster recovery', addCluster],
@@ -99,7 +106,7 @@ function addNouns(program: Command, act: Act): void {
     ['config', 'Check a configuration file', addConfig],
     ['debug', 'Collect and replay the evidence of an incident', addDebug],
   ] as const;
-  for (const [name, description, addVerbs] of nouns) {
+  return rows.map(([name, description, addVerbs]) => (program, act) => {
     const noun = command(program, name, description);
     addVerbs(noun, act);
     noun.summary(
@@ -107,10 +114,10 @@ function addNouns(program: Command, act: Act): void {
         .map((verb) => verb.name())
         .join(', '),
     );
-  }
+  });
 }
 
-function addQuestions(program: Command, act: Act): void {
+function addOverviews(program: Command, act: Act): void {
   const current = [
     '--current',
     'ask a majority first; exit with status 4 if none answers',
@@ -132,6 +139,9 @@ function addQuestions(program: Command, act: Act): void {
       .option(...current)
       .action(act(() => import('./inspect/overviews.ts'), name));
   }
+}
+
+function addExplanations(program: Command, act: Act): void {
   command(program, 'why <subject>', 'explain the state of a group, volume or node').action(
     act(() => import('./inspect/why.ts'), 'why'),
   );
@@ -155,6 +165,9 @@ function addQuestions(program: Command, act: Act): void {
     .option('--after <index>', 'begin with the history entries after this log index', count)
     .option('--status', 'redraw the whole status instead')
     .action(act(() => import('./inspect/watch.ts'), 'watch'));
+}
+
+function addTools(program: Command, act: Act): void {
   addDashboard(command(program, 'dashboard', 'show the cluster in a web browser'), act);
   command(program, 'doctor', 'check that this machine is ready for a failover')
     .option('--config <file>', `this node's file (default: ${SERVICE_FILE})`)
@@ -263,6 +276,7 @@ function addGroupTasks(group: Command, act: Act): void {
     .option('-o, --output <file>', 'the file to write', 'groups.yaml')
     .option('--device <name>', 'the network interface for addresses that name none')
     .action(act(() => import('./groups/import.ts'), 'importCluster'));
+  addGroupGuesses(group);
 }
 
 function addData(data: Command, act: Act): void {

@@ -1,9 +1,9 @@
 /**
- * The program as it is installed: one file, away from the checkout and from every package, runs a
- * cluster, survives the death of an owner, and says what it is and what is wrong.
+ * The program as it is installed: a few files, away from the checkout and from every package, run a
+ * cluster, survive the death of an owner, and say what they are and what is wrong.
  */
-import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { bundle } from '../../config/package/bundle.ts';
@@ -34,6 +34,38 @@ afterAll(() => {
   cluster.down();
 });
 
+const isPart = (name: string): boolean => /^holdfast-\w+\.js$/.test(name);
+const parts = () =>
+  readdirSync(installed)
+    .filter(isPart)
+    .map((name) => join(installed, name));
+
+/** The files of the bundle that this command loads. */
+function loadedBy(...argv: readonly string[]): readonly string[] {
+  const hook = `import { registerHooks } from 'node:module';
+    registerHooks({ load: (url, context, next) => (console.error(url), next(url, context)) });`;
+  const options = ['--import', `data:text/javascript,${encodeURIComponent(hook)}`];
+  const socket = ['--socket', join(cluster.directory, 'nobody.sock')];
+  const { stderr } = spawnSync(process.execPath, [...options, program, ...socket, ...argv]);
+  return String(stderr).match(/(?<=^file:\/\/).*/gm) ?? [];
+}
+
+test.each(['members', 'status', 'why web', 'history', 'timeline', 'logs web', '--help'])(
+  '`holdfast %s` loads two files, with less than half a megabyte',
+  (typed) => {
+    const sizes = loadedBy(...typed.split(' ')).map((path) => statSync(path).size);
+    expect(sizes).toHaveLength(2);
+    expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(500_000);
+  },
+);
+
+test('`config check` does not load the daemon', () => {
+  const loaded = loadedBy('config', 'check', join(installed, 'missing.yaml'));
+  const texts = loaded.map((path) => readFileSync(path, 'utf8')).join();
+  expect(texts).toContain('node_modules/zod/');
+  expect(texts).not.toContain('node_modules/libp2p/');
+});
+
 test('its unmounter runs', () => {
   const input = JSON.stringify([{ namespace: null, steps: [] }]);
   const output = execFileSync(process.execPath, [join(installed, 'unmounter.js')], { input });
@@ -41,7 +73,8 @@ test('its unmounter runs', () => {
 });
 
 test('nothing of the checkout is in it', () => {
-  expect(readdirSync(installed).toSorted()).toEqual([
+  const names = readdirSync(installed).filter((name) => !isPart(name));
+  expect(names.toSorted()).toEqual([
     'emulated-storage.js',
     'guardian.js',
     'holdfast.js',
@@ -56,7 +89,7 @@ test('nothing of the checkout is in it', () => {
   expect(modules).toEqual(['@koromix', 'koffi']);
   // The guardian stays while everything else fails: it carries none of it.
   expect(readFileSync(join(installed, 'guardian.js'), 'utf8')).not.toContain('libp2p');
-  expect(readFileSync(program, 'utf8')).toContain('libp2p');
+  expect(parts().some((path) => readFileSync(path, 'utf8').includes('libp2p'))).toBe(true);
 });
 
 test('it says which release it is, and in words that no daemon answers', async () => {
@@ -81,6 +114,8 @@ test('three of them are a cluster that serves, and goes on without the owner', a
   const programs = marked(cluster.directory).flatMap(({ argv }) => argv.slice(1));
   expect(programs.filter((word) => word.includes('/src/'))).toEqual([]);
 
+  // An upgrade removes the parts. The next owner still has the code that it has not used yet.
+  for (const path of parts()) rmSync(path);
   cluster.powerOff(owner);
   const next = await cluster.served({ not: owner, after: epoch });
   expect(NODES).toContain(next.node);

@@ -1,11 +1,15 @@
 /** The HTTP client for the daemon's Unix socket. Each request has a deadline, and each answer a size limit. */
-import { type IncomingMessage, request } from 'node:http';
+import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
+import { connect } from 'node:net';
 import { userInfo } from 'node:os';
 import { LONGEST_TIMER_MS } from '../../lib/clock.ts';
 import { isComposite } from '../../lib/equal.ts';
 import { HoldfastError, isProblemCode, messageOf } from '../../lib/error.ts';
 import { PLAIN_PATHS, routeOf } from './operations.ts';
 import type { Answer, AnswerOf, InputOf, OperationName, WatchedEvent } from './operator.ts';
+
+// An `import` would read every property of the module, and so load the whole of `fetch` for `http.WebSocket`.
+const { request } = process.getBuiltinModule('node:http');
 
 export const DEFAULT_SOCKET = '/run/holdfast/holdfast.sock';
 
@@ -51,8 +55,9 @@ export class Client {
   ): Promise<void> {
     try {
       const headers = after === null ? {} : { 'last-event-id': String(after) };
-      const limits = { limitMs: SILENCE_LIMIT_MS, signal, headers };
-      const response = await this.#send('GET', PLAIN_PATHS.events, null, limits);
+      const outgoing = this.#send({ method: 'GET', path: PLAIN_PATHS.events, headers, signal });
+      outgoing.setTimeout(SILENCE_LIMIT_MS, () => outgoing.destroy(timedOut(SILENCE_LIMIT_MS)));
+      const response = await responseTo(outgoing);
       if (response.statusCode !== 200) throw refusal(await textOf(response));
       let incomplete = '';
       response.setEncoding('utf8');
@@ -78,9 +83,16 @@ export class Client {
     body: string | null,
     limitMs: number,
   ): Promise<Answer<unknown>> {
-    const signal = AbortSignal.timeout(Math.min(Math.ceil(limitMs), LONGEST_TIMER_MS));
+    let isLate = false;
+    let timer: NodeJS.Timeout | undefined;
     try {
-      const response = await this.#send(method, path, body, { limitMs, signal });
+      const outgoing = this.#send({ method, path }, body);
+      const giveUp = (): void => {
+        isLate = true;
+        outgoing.destroy();
+      };
+      timer = setTimeout(giveUp, Math.min(Math.ceil(limitMs), LONGEST_TIMER_MS));
+      const response = await responseTo(outgoing);
       const text = await textOf(response);
       if (response.statusCode !== 200) throw refusal(text);
       const answer = parse(text);
@@ -89,32 +101,21 @@ export class Client {
       }
       return answer as Answer<unknown>;
     } catch (error) {
-      if (signal.aborted) throw new HoldfastError('REQUEST_TIMED_OUT', { limitMs });
-      throw this.#unreachable(error);
+      throw isLate ? timedOut(limitMs) : this.#unreachable(error);
+    } finally {
+      clearTimeout(timer);
     }
   }
 
-  #send(
-    method: string,
-    path: string,
-    body: string | null,
-    { limitMs, signal, headers: more = {} }: SendOptions,
-  ): Promise<IncomingMessage> {
+  #send(options: SendOptions, body: string | null = null): ClientRequest {
     const headers = {
-      ...more,
+      ...options.headers,
       'x-holdfast-operator': encodeURIComponent(this.#operator ?? operatorName()),
       ...(this.#reason === '' ? {} : { 'x-holdfast-reason': encodeURIComponent(this.#reason) }),
       ...(body === null ? {} : { 'content-type': 'application/json' }),
     };
-    const options = { socketPath: this.socketPath, method, path, headers, agent: false as const };
-    return new Promise((resolve, reject) => {
-      const outgoing = request({ ...options, signal }, resolve);
-      outgoing.setTimeout(limitMs, () => {
-        outgoing.destroy(new HoldfastError('REQUEST_TIMED_OUT', { limitMs }));
-      });
-      outgoing.on('error', reject);
-      outgoing.end(body ?? undefined);
-    });
+    const createConnection = () => connect({ path: this.socketPath });
+    return request({ ...options, headers, createConnection }).end(body ?? undefined);
   }
 
   #unreachable(error: unknown): HoldfastError {
@@ -141,20 +142,26 @@ function httpRequestOf(name: OperationName, input: Fields) {
   return { method, path: query.length === 0 ? path : `${path}?${query.join('&')}`, body: null };
 }
 
-type SendOptions = {
-  readonly limitMs: number;
-  readonly signal?: AbortSignal;
+type SendOptions = Pick<RequestOptions, 'method' | 'path' | 'signal'> & {
   readonly headers?: Readonly<Record<string, string>>;
 };
 
-async function textOf(response: IncomingMessage): Promise<string> {
-  let text = '';
-  response.setEncoding('utf8');
-  for await (const chunk of response) {
-    text += String(chunk);
-    if (text.length > MAX_ANSWER_BYTES) throw new HoldfastError('BAD_ANSWER');
-  }
-  return text;
+const timedOut = (limitMs: number) => new HoldfastError('REQUEST_TIMED_OUT', { limitMs });
+
+function responseTo(outgoing: ClientRequest): Promise<IncomingMessage> {
+  return new Promise((resolve, reject) => outgoing.on('response', resolve).on('error', reject));
+}
+
+function textOf(response: IncomingMessage): Promise<string> {
+  return new Promise((resolve, reject) => {
+    let text = '';
+    response.setEncoding('utf8');
+    response.on('data', (chunk: string) => {
+      text += chunk;
+      if (text.length > MAX_ANSWER_BYTES) response.destroy(new HoldfastError('BAD_ANSWER'));
+    });
+    response.on('end', () => resolve(text)).on('error', reject);
+  });
 }
 
 function parse(text: string): unknown {

@@ -1,5 +1,5 @@
 /**
- * The daemon's program as a guest gets it: the bundle that a package has, one file. A guest opens a file in
+ * The daemon's program as a guest gets it: the bundle that a package has. A guest opens a file in
  * the time in which its host opens fifty, and the sources with their packages are some two thousand: it
  * needs 8 s to load those, and 2 s for this.
  */
@@ -105,6 +105,7 @@ async function build(options: Pick<Bundle, 'plugins' | 'source'>): Promise<strin
   mkdirSync(programs, { recursive: true });
   await bundle({ version: packageVersion(), outDirectory: building, ...options });
   const hash = createHash('sha256');
+  // `holdfast.js` names its parts by their hashes.
   for (const file of ['holdfast.js', 'guardian.js', 'unmounter.js'])
     hash.update(readFileSync(join(building, file)));
   const directory = join(programs, hash.digest('hex').slice(0, 16));
