@@ -45,6 +45,7 @@ const CODES: Partial<Readonly<Record<ProblemCode, ExitCode>>> = {
   CONFIG_NOT_FOUND: EXIT.configuration,
   DASHBOARD_SETTINGS: EXIT.configuration,
   DASHBOARD_CERTIFICATE: EXIT.configuration,
+  IMPORT_TOO_LARGE: EXIT.configuration,
   IMPORT_UNREADABLE: EXIT.configuration,
   NOT_UTF8: EXIT.configuration,
   CONFIG_SYNTAX: EXIT.configuration,

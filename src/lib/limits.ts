@@ -27,6 +27,7 @@ export const LIMITS = {
   expandedBytes: { most: 16 * MIB, unit: 'bytes', of: 'a YAML file with its aliases written out' },
   nesting: { most: 64, unit: 'levels', of: 'the nesting of a YAML file' },
   cibBytes: { most: 64 * MIB, unit: 'bytes', of: "Pacemaker's configuration" },
+  cibNesting: { most: 64, unit: 'levels', of: "the nesting of Pacemaker's configuration" },
   requestBytes: { most: 16 * KIB, unit: 'bytes', of: 'the body of a request other than `apply`' },
   headerBytes: { most: 16 * KIB, unit: 'bytes', of: 'the headers of a request' },
   adminConnections: { most: 128, unit: 'connections', of: 'the administrators on one socket' },

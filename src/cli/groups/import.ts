@@ -1,9 +1,12 @@
 /** `holdfast group import` translates a Pacemaker cluster. It needs no daemon, and changes neither cluster. */
 import { createReadStream } from 'node:fs';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
+import { LIMITS, limitText } from '../../lib/limits.ts';
+import { textOf } from '../../lib/text.ts';
 import { createFile } from '../../linux/host/trusted-path.ts';
 import { type CommandContext, printResult } from '../command.ts';
 import type { ExitCode } from '../exit-codes.ts';
+import { tooLarge } from '../pacemaker/element.ts';
 import { type Imported, translate } from '../pacemaker/translate.ts';
 import type { Note } from '../pacemaker/unsupported.ts';
 import { counted } from '../render/faults.ts';
@@ -15,9 +18,7 @@ type ImportOptions = {
   readonly device?: string;
 };
 
-const MAX_CHARACTERS = 64 << 20;
-
-/** @throws {HoldfastError} IMPORT_UNREADABLE, IMPORT_NOT_WRITTEN */
+/** @throws {HoldfastError} IMPORT_UNREADABLE, IMPORT_TOO_LARGE, IMPORT_NOT_WRITTEN, NOT_UTF8, TOO_MANY_GROUPS */
 export async function importCluster(
   context: CommandContext,
   file: string,
@@ -34,13 +35,14 @@ export async function importCluster(
 }
 
 async function read(file: string): Promise<string> {
-  let text = '';
+  const source = file === '-' ? 'the standard input' : file;
+  const chunks: Buffer[] = [];
+  let bytes = 0;
   try {
-    for await (const chunk of (file === '-' ? process.stdin : createReadStream(file)).setEncoding(
-      'utf8',
-    )) {
-      text += chunk;
-      if (text.length > MAX_CHARACTERS) throw new Error('it is larger than 64 MiB');
+    for await (const chunk of file === '-' ? process.stdin : createReadStream(file)) {
+      chunks.push(chunk);
+      bytes += chunk.length;
+      if (bytes > LIMITS.cibBytes.most) break;
     }
   } catch (cause) {
     throw new HoldfastError(
@@ -49,12 +51,14 @@ async function read(file: string): Promise<string> {
       { cause },
     );
   }
-  return text;
+  if (bytes > LIMITS.cibBytes.most)
+    throw tooLarge(`${source} is too large; ${limitText(LIMITS.cibBytes)}`);
+  return textOf(Buffer.concat(chunks), source);
 }
 
 function renderList(
   terminal: Terminal,
-  { translated, listed, notes, blanks, wanted }: Imported,
+  { translated, listed, notes, migrations, blanks, wanted }: Imported,
   file: string,
 ): Lines {
   const rows = translated.map(({ id, agent, type, groups }) => [
@@ -69,15 +73,22 @@ function renderList(
     ...renderNotes(
       terminal,
       'Resources without an equivalent:',
-      listed.map((primitive) => ({ ...primitive, id: `${primitive.id} (${primitive.agent})` })),
+      listed.map(({ id, agent, top, advice }) => ({
+        id: `${id} (${agent}${top === id ? '' : ` in ${top}`})`,
+        advice,
+      })),
     ),
     ...renderNotes(terminal, 'Constraints and settings that are not in the file:', notes),
+    ...renderNotes(terminal, 'Groups whose data you must bring in:', migrations),
     '',
     `${file} has ${translated.length} of ${resources} in ${counted(wanted.groups.length, 'group')}. Next:`,
     ...(blanks === 0 ? [] : [`  complete ${counted(blanks, 'line')} marked "fill in"`]),
     `  holdfast config check ${file}`,
-    '  stop and disable Pacemaker on every node',
-    `  holdfast apply -f ${file}`,
+    ...(migrations.length > 0
+      ? [
+          '  take a backup, and bring the data in as described above, before you apply all of the file',
+        ]
+      : ['  stop and disable Pacemaker on every node', `  holdfast apply -f ${file}`]),
   ];
 }
 

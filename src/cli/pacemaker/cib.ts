@@ -27,8 +27,8 @@ export type Primitive = {
   /** The id of the outermost resource that holds it. */
   readonly top: string;
   readonly within: 'clone' | 'promotable' | 'bundle' | null;
-  /** Some of its settings depend on a rule. They are left out. */
-  readonly hasRules: boolean;
+  /** The names of the parameters that a rule may set. Their values under that rule are left out. */
+  readonly ruled: readonly string[];
 };
 
 export type Cib = {
@@ -43,7 +43,7 @@ export type Cib = {
 /** `text` is XML, or the language of the crm shell. @throws {HoldfastError} IMPORT_UNREADABLE */
 export function readCib(text: string): Cib {
   const start = text.trimStart();
-  const configuration = resolve(start.startsWith('<') ? parseXml(start) : parseCrmShell(start));
+  const configuration = resolve(start.startsWith('<') ? parseXml(start) : parseCrmShell(text));
   const nodes = below(configuration, 'nodes', 'node')
     .filter(({ attributes }) => attributes['type'] !== 'remote')
     .map((node) => ({
@@ -51,32 +51,47 @@ export function readCib(text: string): Cib {
       attributes: valuesOf([node], 'instance_attributes'),
       utilization: valuesOf([node], 'utilization'),
     }));
+  const shared = sharedIn(configuration);
   return {
     configuration,
     nodes: [...new Map(nodes.map((node) => [node.name, node])).values()],
     properties: valuesOf(below(configuration, 'crm_config'), 'cluster_property_set'),
     primitives: below(configuration, 'resources', '*').flatMap((resource) =>
-      primitivesIn(configuration, resource, []),
+      primitivesIn(shared, resource, []),
     ),
   };
 }
 
-/** Replaces each `id-ref` by its target. */
+/** The parts of the configuration that many primitives draw on. */
+function sharedIn(configuration: Element) {
+  const references = below(configuration, 'tags', 'tag').flatMap((tag) =>
+    tag.children.map((reference) => ({ member: idOf(reference), tag: idOf(tag) })),
+  );
+  return {
+    templates: Map.groupBy(below(configuration, 'resources', 'template'), idOf),
+    tags: Map.groupBy(references, ({ member }) => member),
+    metaDefaults: valuesOf(below(configuration, 'rsc_defaults'), 'meta_attributes'),
+    operationDefaults: valuesOf(below(configuration, 'op_defaults'), 'meta_attributes'),
+  };
+}
+
+/** Replaces each `id-ref` by its target. One without a target stays. */
 function resolve(configuration: Element): Element {
   const targets = new Map(descendants(configuration).map((element) => [idOf(element), element]));
   const resolved = (element: Element): Element => {
-    const target = targets.get(element.attributes['id-ref'] ?? '');
+    const { 'id-ref': reference = '', ...own } = element.attributes;
+    const target = targets.get(reference);
     if (target === undefined) return { ...element, children: element.children.map(resolved) };
     return {
       ...element,
-      attributes: { ...target.attributes, ...element.attributes },
+      attributes: { ...target.attributes, ...own },
       children: target.children,
     };
   };
   return resolved(configuration);
 }
 
-const hasRule = (set: Element): boolean => below(set, 'rule').length > 0;
+export const hasRule = (set: Element): boolean => below(set, 'rule').length > 0;
 
 /** The first owner that sets a name wins. Within an owner, the set with the highest score wins. */
 function valuesOf(owners: readonly Element[], tag: string): Values {
@@ -90,31 +105,32 @@ function valuesOf(owners: readonly Element[], tag: string): Values {
   return Object.fromEntries(values);
 }
 
+export const isResource = ({ tag }: Element): boolean =>
+  /^(primitive|group|clone|master|bundle)$/.test(tag);
+
 /** `parents` has the innermost first. */
 function primitivesIn(
-  configuration: Element,
+  shared: ReturnType<typeof sharedIn>,
   resource: Element,
   parents: readonly Element[],
 ): readonly Primitive[] {
-  if (!/^(primitive|group|clone|master|bundle)$/.test(resource.tag)) return [];
+  if (!isResource(resource)) return [];
+  // Each member searches its parents for settings, and must not wade through the other members.
+  const parent = { ...resource, children: resource.children.filter((child) => !isResource(child)) };
   const inside = resource.children.flatMap((child) =>
-    primitivesIn(configuration, child, [resource, ...parents]),
+    primitivesIn(shared, child, [parent, ...parents]),
   );
   if (inside.length > 0 || !/^(primitive|bundle)$/.test(resource.tag)) return inside;
-  const template = below(configuration, 'resources', 'template').filter(
-    (candidate) => idOf(candidate) === resource.attributes['template'],
-  );
+  const template = shared.templates.get(resource.attributes['template'] ?? '') ?? [];
   const owners = [resource, ...template, ...parents];
   const {
     class: standard,
     provider,
     type,
   } = { ...template[0]?.attributes, ...resource.attributes };
-  const meta = valuesOf([...owners, ...below(configuration, 'rsc_defaults')], 'meta_attributes');
+  const meta = { ...shared.metaDefaults, ...valuesOf(owners, 'meta_attributes') };
   const ids = owners.map(idOf);
-  const tags = below(configuration, 'tags', 'tag').filter((tag) =>
-    tag.children.some((reference) => ids.includes(idOf(reference))),
-  );
+  const tags = ids.flatMap((id) => shared.tags.get(id) ?? []).map(({ tag }) => tag);
   const top = parents.at(-1) ?? resource;
   return [
     {
@@ -124,11 +140,13 @@ function primitivesIn(
       parameters: valuesOf(owners, 'instance_attributes'),
       meta,
       utilization: valuesOf([resource, ...template], 'utilization'),
-      operations: operationsOf(configuration, owners),
-      names: [...ids, ...tags.map(idOf)],
+      operations: operationsOf(shared.operationDefaults, owners),
+      names: [...ids, ...tags],
       top: idOf(top),
       within: withinOf(top, meta),
-      hasRules: owners.some((owner) => owner.children.some(hasRule)),
+      ruled: owners.flatMap((owner) =>
+        below(owner, 'instance_attributes').filter(hasRule).flatMap(namesIn),
+      ),
     },
   ];
 }
@@ -139,8 +157,7 @@ function withinOf({ tag }: Element, meta: Values): Primitive['within'] {
 }
 
 /** The written operations come first. A start and a stop with the defaults follow, unless they are written. */
-function operationsOf(configuration: Element, owners: readonly Element[]): readonly Values[] {
-  const defaults = valuesOf(below(configuration, 'op_defaults'), 'meta_attributes');
+function operationsOf(defaults: Values, owners: readonly Element[]): readonly Values[] {
   const written = owners
     .flatMap((owner) => below(owner, 'operations', 'op'))
     .map((op) => ({
@@ -155,6 +172,16 @@ function operationsOf(configuration: Element, owners: readonly Element[]): reado
   }));
 }
 
+/** The names that a set gives values to. */
+export const namesIn = (set: Element): readonly string[] =>
+  below(set, 'nvpair').flatMap(({ attributes }) => attributes['name'] ?? []);
+
+/** Whether it serves on one node at a time, so that a failover group can hold it. */
+export function isSingle({ within, meta }: Primitive): boolean {
+  const promoted = meta['promoted-max'] ?? meta['master-max'] ?? meta['master_max'] ?? '1';
+  return within === null || (within === 'promotable' && Number(promoted) <= 1);
+}
+
 export const isTrue = (text = ''): boolean => /^(true|yes|y|on|1)$/i.test(text);
 export const isFalse = (text = ''): boolean => /^(false|no|n|off|0)$/i.test(text);
 
@@ -165,29 +192,17 @@ export function scoreOf(text = '0'): number {
   return Math.max(-INFINITY, Math.min(INFINITY, score));
 }
 
-const UNITS_MS = [
-  [/^(|s|sec)$/, 1_000],
-  [/^(ms|msec)$/, 1],
-  [/^(m|min)$/, 60_000],
-  [/^(h|hr)$/, 3_600_000],
-] as const;
-
-/** Pacemaker counts a plain number as seconds. Returns undefined for zero and for unknown forms. */
-export function millisOf(text = ''): number | undefined {
-  const [, amount, unit = ''] = /^(?:pt)?(\d+)\s*([a-z]*)$/.exec(text.trim().toLowerCase()) ?? [];
-  return Number(amount) * (UNITS_MS.find(([units]) => units.test(unit))?.[1] ?? 0) || undefined;
-}
-
 /**
  * A leading `!` inverts a pattern. An invalid pattern matches nothing, as in Pacemaker.
  * RE2 knows the classes of POSIX, and needs linear time for every pattern.
  */
-export function matches(pattern: string, name: string): boolean {
+export function matcherOf(pattern: string): (name: string) => boolean {
   try {
-    return (
-      RE2JS.compile(pattern.replace(/^!/, '')).matcher(name).find() !== pattern.startsWith('!')
-    );
+    const compiled = RE2JS.compile(pattern.replace(/^!/, ''));
+    return (name) => compiled.matcher(name).find() !== pattern.startsWith('!');
   } catch {
-    return false;
+    return () => false;
   }
 }
+
+export const matches = (pattern: string, name: string): boolean => matcherOf(pattern)(name);

@@ -1,6 +1,6 @@
 /**
- * Reduces each constraint of a CIB to scores of nodes, or to pairs of primitives. A constraint that says more than
- * that has no equal.
+ * Reduces each constraint of a CIB to scores of nodes, or to links between primitives. A constraint that says more than
+ * a group can say gets advice. It keeps its links as loose ones, because they may lead to an application's storage.
  *
  * Reference: Pacemaker Explained, "Resource Constraints" and "Rules".
  */
@@ -9,103 +9,207 @@ import {
   type CibNode,
   INFINITY,
   isFalse,
-  matches,
+  matcherOf,
   type Primitive,
   scoreOf,
 } from './cib.ts';
-import { below, descendants, type Element, idOf } from './element.ts';
+import { below, descendants, type Element, idOf, type Values } from './element.ts';
 
-export type Pair = readonly [first: Primitive, second: Primitive];
-
-type Meaning =
-  | {
-      readonly kind: 'location';
-      readonly primitives: readonly Primitive[];
-      readonly scores: readonly NodeScore[];
-    }
-  | { readonly kind: 'together' | 'apart' | 'order'; readonly pairs: readonly Pair[] }
-  | { readonly kind: 'no-equal'; readonly advice: string };
+/** The dependents run beside the providers, away from them, or after them. Both lists are in the order of the file. */
+export type Link = {
+  /** Only the first three become rules of the file. `unpromoted`: the dependents run beside a secondary or a standby. */
+  readonly kind: 'together' | 'apart' | 'order' | 'loose-colocation' | 'loose-order' | 'unpromoted';
+  readonly dependents: readonly Primitive[];
+  readonly providers: readonly Primitive[];
+  /** Why the file cannot say this. */
+  readonly advice?: string;
+};
 
 export type NodeScore = { readonly node: string; readonly score: number };
+export type Location = {
+  readonly kind: 'location';
+  readonly primitives: readonly Primitive[];
+  readonly scores: readonly NodeScore[];
+};
+
+type Meaning =
+  | Location
+  | { readonly kind: 'relation'; readonly links: readonly Link[] }
+  | { readonly kind: 'no-equal'; readonly advice: string };
+
 export type Constraint = Meaning & { readonly id: string };
 
+/** Finds the primitives that an id stands for. */
+type Named = (id: string) => readonly Primitive[];
+
+/** One end of a link. `state` is its role in a colocation, and its action in an order. */
+type Side = { readonly primitives: readonly Primitive[]; readonly state: string | undefined };
+
 const noEqual = (advice: string): Meaning => ({ kind: 'no-equal', advice });
+const isServing = (role = 'started') => /^(started|master|promoted)$/i.test(role);
+const isUnpromoted = (role = '') => /^(slave|unpromoted)$/i.test(role);
+const isStarting = (action = 'start') => /^(start|promote)$/i.test(action);
 
 export function readConstraints(cib: Cib): readonly Constraint[] {
+  const index = new Map<string, Primitive[]>();
+  for (const primitive of cib.primitives) {
+    for (const name of new Set(primitive.names))
+      index.getOrInsertComputed(name, () => []).push(primitive);
+  }
   return below(cib.configuration, 'constraints', '*').map((element) => ({
     id: idOf(element),
-    ...meaningOf(cib, element),
+    ...meaningOf(cib, element, (id) => index.get(id) ?? []),
   }));
 }
 
-function meaningOf(cib: Cib, constraint: Element): Meaning {
-  if (constraint.tag === 'rsc_location') return location(cib, constraint);
-  if (!/^rsc_(colocation|order)$/.test(constraint.tag)) {
-    return noEqual(
-      'Holdfast has no tickets. Run one cluster at each site, and switch with `holdfast standby --cluster`.',
-    );
+function meaningOf(cib: Cib, constraint: Element, named: Named): Meaning {
+  switch (constraint.tag) {
+    case 'rsc_location':
+      return location(cib, constraint, named);
+    case 'rsc_colocation':
+      return { kind: 'relation', links: colocationLinks(constraint, named) };
+    case 'rsc_order':
+      return { kind: 'relation', links: orderLinks(constraint, named) };
+    case 'rsc_ticket':
+      return noEqual(
+        'Holdfast has no tickets. Run one cluster at each site, and switch with `holdfast standby --cluster`.',
+      );
+    default:
+      return noEqual(`The import does not know <${constraint.tag}>.`);
   }
-  const settings = [constraint, ...constraint.children].flatMap((child) =>
-    Object.entries(child.attributes),
-  );
-  if (settings.some(([key, value]) => /(role|action)$/.test(key) && !/^start/i.test(value))) {
-    return noEqual(
-      'It names a role, or an action other than start. Use `needs`; stops run in reverse order.',
-    );
-  }
-  if (settings.some(([key, value]) => key === 'require-all' && isFalse(value))) {
-    return noEqual('A group cannot wait for any one of several. Name one group in `after`.');
-  }
-  const { kind, score, 'node-attribute': attribute = '#uname' } = constraint.attributes;
-  if (constraint.tag === 'rsc_order') {
-    const isMandatory =
-      kind === undefined ? scoreOf(score ?? '1') !== 0 : /^mandatory$/i.test(kind);
-    if (!isMandatory)
-      return noEqual('Holdfast has no optional order. Use `needs` or `after` if it matters.');
-    return { kind: 'order', pairs: pairsOf(cib, constraint) };
-  }
-  if (attribute !== '#uname')
-    return noEqual('Nodes have no attributes. Give both groups the same `only`.');
-  const strength = scoreOf(score);
-  if (Math.abs(strength) < INFINITY) {
-    return noEqual(
-      'Holdfast has no optional colocation. Use `preferred`, or the strict `with` and `apart`.',
-    );
-  }
-  return { kind: strength > 0 ? 'together' : 'apart', pairs: pairsOf(cib, constraint) };
 }
 
-const named = (cib: Cib, name = '') => cib.primitives.filter(({ names }) => names.includes(name));
-
-/** Members of a sequential set relate to all later members. Each set relates to the next set. */
-function pairsOf(cib: Cib, constraint: Element): readonly Pair[] {
-  const cross = (firsts: readonly Primitive[], seconds: readonly Primitive[]) =>
-    firsts.flatMap((first) =>
-      seconds
-        .filter((primitive) => primitive !== first)
-        .map((primitive): Pair => [first, primitive]),
-    );
-  const { rsc, 'with-rsc': other, first = rsc, then: second = other } = constraint.attributes;
-  if (first !== undefined) return cross(named(cib, first), named(cib, second));
-  const membersOf = (set?: Element) => set?.children.map((child) => named(cib, idOf(child))) ?? [];
-  return below(constraint, 'resource_set').flatMap((set, index, sets) => {
-    const members = membersOf(set);
-    const inside = members.flatMap((member, at) => cross(member, members.slice(at + 1).flat()));
-    const onward = cross(members.flat(), membersOf(sets[index + 1]).flat());
-    return isFalse(set.attributes['sequential']) ? onward : [...inside, ...onward];
+/** Within a set, each member depends on the one before it. But a set depends on the set after it. */
+function colocationLinks(constraint: Element, named: Named): readonly Link[] {
+  const { attributes } = constraint;
+  const { rsc, 'with-rsc': other = '', 'rsc-role': role, 'with-rsc-role': otherRole } = attributes;
+  if (rsc !== undefined) {
+    const dependent = { primitives: named(rsc), state: role };
+    return [colocation(attributes, dependent, { primitives: named(other), state: otherRole })];
+  }
+  return setsOf(constraint, 'role', named).flatMap(({ settings, members, whole }, index, sets) => {
+    // Being apart is not transitive, so each member is linked to all before it.
+    const isApart = scoreOf(settings['score']) < 0;
+    const inside = members.slice(1).map((member, at) => {
+      const earlier = members
+        .slice(isApart ? 0 : at, at + 1)
+        .flatMap(({ primitives }) => primitives);
+      return colocation(settings, member, { ...member, primitives: earlier });
+    });
+    const next = sets[index + 1];
+    if (next === undefined) return inside;
+    return [
+      ...inside,
+      colocation({ ...next.settings, score: attributes['score'] ?? '0' }, whole, next.whole),
+    ];
   });
 }
 
-function location(cib: Cib, constraint: Element): Meaning {
-  const { rsc, 'rsc-pattern': pattern, node, score } = constraint.attributes;
-  const primitives =
-    pattern === undefined
-      ? [rsc, ...below(constraint, 'resource_set', '*').map(idOf)].flatMap((name) =>
-          named(cib, name),
-        )
-      : cib.primitives.filter(({ top }) => matches(pattern, top));
-  if (node !== undefined)
+function colocation(settings: Values, dependent: Side, provider: Side): Link {
+  const sides = { dependents: dependent.primitives, providers: provider.primitives };
+  const loose = (advice: string): Link => ({ kind: 'loose-colocation', ...sides, advice });
+  const score = scoreOf(settings['score']);
+  const optional =
+    'Holdfast has no optional colocation. Use `preferred`, or the strict `with` and `apart`.';
+  const hasAttribute = (settings['node-attribute'] ?? '#uname') !== '#uname';
+  const unlinked = (advice: string): Link => ({ ...loose(advice), dependents: [] });
+  if (isUnpromoted(provider.state) && score > 0) {
+    const advice =
+      'Nothing can use the standby of a mirror or a database. For queries, see docs/read-replica.md.';
+    return { kind: 'unpromoted', ...sides, advice };
+  }
+  if (!isServing(dependent.state) || !isServing(provider.state))
+    return loose(
+      'It names a role that does not serve. A group runs only beside its promoted side.',
+    );
+  const weak = score < 0 ? unlinked : loose;
+  if (hasAttribute) return weak('Nodes have no attributes. Give both groups the same `only`.');
+  if (Math.abs(score) < INFINITY) return weak(optional);
+  if (isFalse(settings['require-all'])) return weak(ANY_ONE);
+  return { kind: score > 0 ? 'together' : 'apart', ...sides };
+}
+
+const ANY_ONE = 'A group cannot wait for any one of several. Name one group in `after`.';
+
+function orderLinks(constraint: Element, named: Named): readonly Link[] {
+  const { attributes } = constraint;
+  const {
+    first,
+    then = '',
+    'first-action': action,
+    'then-action': thenAction = action,
+  } = attributes;
+  if (first !== undefined) {
+    const later = { primitives: named(then), state: thenAction };
+    return [order(attributes, { primitives: named(first), state: action }, later)];
+  }
+  return setsOf(constraint, 'action', named).flatMap(
+    ({ settings, members, whole }, index, sets) => {
+      const inside = members
+        .slice(1)
+        .map((member, at) => order(settings, members[at] ?? member, member));
+      const next = sets[index + 1];
+      if (next === undefined) return inside;
+      const between = { ...attributes, 'require-all': settings['require-all'] ?? 'true' };
+      return [...inside, order(between, members.at(-1) ?? whole, next.members[0] ?? next.whole)];
+    },
+  );
+}
+
+function order({ kind, score = '1', 'require-all': all }: Values, first: Side, then: Side): Link {
+  const isBackwards = !isStarting(first.state) && !isStarting(then.state);
+  const [provider, dependent] = isBackwards ? [then, first] : [first, then];
+  const sides = { dependents: dependent.primitives, providers: provider.primitives };
+  const loose = (advice: string): Link => ({ kind: 'loose-order', ...sides, advice });
+  if (!isStarting(first.state) || !isStarting(then.state))
+    return loose(
+      'It orders a stop or a demotion. A group stops in the reverse order of its start.',
+    );
+  if (isFalse(all)) return loose(ANY_ONE);
+  const isMandatory = kind === undefined ? scoreOf(score) !== 0 : /^mandatory$/i.test(kind);
+  if (isMandatory) return { kind: 'order', ...sides };
+  return loose('Holdfast has no optional order. Use `needs` or `after` if it matters.');
+}
+
+/** `members` is empty for a set whose members do not depend on each other. */
+function setsOf(constraint: Element, key: 'role' | 'action', named: Named) {
+  return below(constraint, 'resource_set').map((set) => {
+    const state = set.attributes[key];
+    const all = below(set, 'resource_ref').map(
+      (member): Side => ({ primitives: named(idOf(member)), state }),
+    );
+    return {
+      settings: { ...constraint.attributes, ...set.attributes },
+      members: isFalse(set.attributes['sequential'])
+        ? []
+        : all.filter(({ primitives }) => primitives.length > 0),
+      whole: { primitives: all.flatMap(({ primitives }) => primitives), state },
+    };
+  });
+}
+
+function location(cib: Cib, constraint: Element, named: Named): Meaning {
+  const { rsc = [], 'rsc-pattern': pattern, node, score } = constraint.attributes;
+  if (idOf(constraint).startsWith('drbd-fence-by-handler')) {
+    return noEqual(
+      "DRBD's fence handler has written it, because a peer is outdated. Copy the data from the node that it allows.",
+    );
+  }
+  if (
+    ![constraint, ...constraint.children].every(({ attributes }) => isServing(attributes['role']))
+  )
+    return noEqual(
+      'It places a role that does not serve. Name the two nodes in `legs` or `nodes`.',
+    );
+  const isMatch = pattern === undefined ? null : matcherOf(pattern);
+  const primitives = isMatch
+    ? cib.primitives.filter(({ top }) => isMatch(top))
+    : [rsc, below(constraint, 'resource_set', '*').map(idOf)].flat().flatMap(named);
+  if (node !== undefined) {
+    if (!cib.nodes.some(({ name }) => name === node))
+      return noEqual(`${node} is no node of the cluster.`);
     return { kind: 'location', primitives, scores: [{ node, score: scoreOf(score) }] };
+  }
   const rules = below(constraint, 'rule');
   if (
     !rules

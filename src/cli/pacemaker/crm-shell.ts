@@ -1,8 +1,12 @@
 /**
  * Reads the output of `crm configure show` into the elements that the XML of the same cluster has.
  *
+ * A word that has no place in that XML becomes an attribute of its element, so that the import names it.
+ *
  * Reference: crm(8), section "configure".
  */
+import { HoldfastError } from '../../lib/error.ts';
+import { defined } from '../../lib/map.ts';
 import {
   below,
   type Element,
@@ -20,8 +24,10 @@ const SETS: Values = {
   attributes: 'instance_attributes',
   meta: 'meta_attributes',
   utilization: 'utilization',
+  op_params: 'instance_attributes',
+  op_meta: 'meta_attributes',
 };
-const KEYWORDS = [...Object.keys(SETS), 'op', 'op_params', 'op_meta', 'operations'];
+const KEYWORDS = [...Object.keys(SETS), 'op', 'operations'];
 
 /** Empty lines, comments, and the shell's own coloured messages. */
 const NO_STATEMENT = /^($|#|\S*(INFO|WARNING)\S*:)/;
@@ -39,11 +45,14 @@ const SECTIONS = [
 
 /** Returns the element `configuration`. @throws {HoldfastError} IMPORT_UNREADABLE */
 export function parseCrmShell(text: string): Element {
-  const lines = text
-    .replace(/\\\r?\n/g, ' ')
-    .split('\n')
-    .map((line) => line.trim());
-  const all = lines.filter((line) => !NO_STATEMENT.test(line)).flatMap(statement);
+  const all = statementsIn(text).flatMap(({ line, number }) => {
+    try {
+      return statement(line);
+    } catch (error) {
+      if (!(error instanceof HoldfastError) || error.code !== 'IMPORT_UNREADABLE') throw error;
+      throw unreadable(`line ${number}: ${error.context.detail}`);
+    }
+  });
   if (all.length === 0) throw unreadable('the file is empty');
   const sections = nest(all).map((statement) => {
     const section = SECTIONS.find(([tags]) => tags.test(statement.tag))?.[1];
@@ -52,20 +61,41 @@ export function parseCrmShell(text: string): Element {
   return element('configuration', {}, sections);
 }
 
+/** A backslash at the end of a line continues the statement. `number` is that of its first line. */
+function statementsIn(text: string): readonly { line: string; number: number }[] {
+  const statements: { line: string; number: number }[] = [];
+  let open: (typeof statements)[number] | undefined;
+  text.split(/\r\n|\r|\n/).forEach((raw, index) => {
+    const line = raw.trim();
+    if (open === undefined) {
+      if (NO_STATEMENT.test(line)) return;
+      open = { line: '', number: index + 1 };
+      statements.push(open);
+    }
+    if (line.endsWith('\\')) open.line += `${raw.trimEnd().slice(0, -1)} `;
+    else {
+      open.line += raw;
+      open = undefined;
+    }
+  });
+  return statements;
+}
+
 /** The shell names the members of a group or clone. The XML holds them inside. */
 function nest(all: readonly Element[]): readonly Element[] {
   // A bundle that is printed as XML repeats its primitive.
-  const held = all.flatMap((statement) => below(statement, 'primitive')).map(idOf);
-  const loose = new Set(all.filter((candidate) => !held.includes(idOf(candidate))));
+  const held = new Set(all.flatMap((statement) => below(statement, 'primitive')).map(idOf));
+  const members = Map.groupBy(
+    all.filter(({ tag }) => /^(primitive|group)$/.test(tag)),
+    idOf,
+  );
+  const loose = new Set(all.filter((candidate) => !held.has(idOf(candidate))));
   const isGroup = ({ tag }: Element) => Number(tag === 'group');
   const fill = (parent: Element): Element => {
     const children = parent.children.map((child) => {
       if (child.tag !== 'crmsh-ref') return child;
-      const { id } = child.attributes;
-      const member = all.find(
-        (candidate) =>
-          /^(primitive|group)$/.test(candidate.tag) && candidate.attributes['id'] === id,
-      );
+      const id = idOf(child);
+      const [member] = members.get(id) ?? [];
       if (member === undefined || member === parent || !loose.delete(member)) {
         throw unreadable(`${parent.attributes['id']} names ${id}, which is missing or used twice`);
       }
@@ -84,30 +114,36 @@ function nest(all: readonly Element[]): readonly Element[] {
 }
 
 function statement(line: string): Element | readonly Element[] {
+  const xml = /^\s*xml\s(.*)/s.exec(line)?.[1];
+  if (xml !== undefined) return parseXml(`<configuration>${xml}</configuration>`).children;
   const [verb = '', ...tokens] = split(line);
   const [id = '', ...rest] = tokens;
+  const [head = []] = clauses(rest, KEYWORDS);
   switch (verb) {
-    case 'xml':
-      return parseXml(`<configuration>${line.slice(verb.length)}</configuration>`).children;
     case 'node': {
       const name = tokens.find((word) => !/^\$id=|:$/.test(word)) ?? '';
       const [uname = '', type = 'member'] = name.split(':');
-      return element('node', { uname, type }, setsIn(rest));
+      const others = attributesIn(head.filter((word) => word !== name));
+      return element('node', { ...others, uname, type }, setsIn(rest));
     }
     case 'primitive':
     case 'rsc_template':
-      return element(verb.replace('rsc_', ''), { id, ...agent(rest[0] ?? '') }, setsIn(rest));
+      return element(
+        verb.replace('rsc_', ''),
+        { ...attributesIn(head.slice(1)), id, ...agent(head[0] ?? '') },
+        setsIn(rest),
+      );
     case 'group':
     case 'clone':
     case 'ms':
     case 'master':
     case 'bundle': {
-      const names =
-        verb === 'bundle'
-          ? clauses(rest, ['primitive'])[1]?.slice(1, 2)
-          : clauses(rest, KEYWORDS)[0];
+      const names = verb === 'bundle' ? clauses(rest, ['primitive'])[1]?.slice(1, 2) : head;
       const members = plain(names ?? []).map((name) => element('crmsh-ref', { id: name }));
-      return element(verb === 'ms' ? 'master' : verb, { id }, [...members, ...setsIn(rest)]);
+      return element(verb === 'ms' ? 'master' : verb, { ...valuesIn(head), id }, [
+        ...members,
+        ...setsIn(rest),
+      ]);
     }
     case 'location':
       return location(id, rest);
@@ -140,15 +176,23 @@ function statement(line: string): Element | readonly Element[] {
   }
 }
 
-/** Splits at blanks outside of quotes, and removes the quotes. */
+/** Splits at blanks outside of quotes, and removes the quotes. A word that is only `#` begins a comment. */
 function split(line: string): Words {
-  const tokens = line.match(/(?:"(?:\\.|[^"\\])*"|'[^']*'|\S)+/g) ?? [];
-  return tokens.map((word) =>
-    word.replace(
-      /"((?:\\.|[^"\\])*)"|'([^']*)'/g,
-      (_, double, single) => single ?? double.replace(/\\"/g, '"'),
-    ),
-  );
+  const words: string[] = [];
+  let word: string | null = null;
+  for (const [piece, double, single] of `${line} `.matchAll(
+    /"([^"\\]*(?:\\.[^"\\]*)*)"|'([^']*)'|\s+|[^\s"']+|./gs,
+  )) {
+    if (piece === '#' && word === null) break;
+    if (piece === '"' || piece === "'") throw unreadable(`a quote (${piece}) is not closed`);
+    if (!/^\s/.test(piece))
+      word = (word ?? '') + (single ?? double?.replaceAll('\\"', '"') ?? piece);
+    else if (word !== null) {
+      words.push(word);
+      word = null;
+    }
+  }
+  return words;
 }
 
 /** Cuts before each keyword. The first clause holds the words before the first keyword. */
@@ -169,6 +213,11 @@ function valuesIn(tokens: Words): Values {
   return Object.fromEntries(matches.flatMap((match) => (match ? [[match[1], match[2]]] : [])));
 }
 
+/** As `valuesIn`, and each other word as a name without a value. */
+function attributesIn(tokens: Words): Values {
+  return { ...Object.fromEntries(plain(tokens).map((word) => [word, ''])), ...valuesIn(tokens) };
+}
+
 function agent(text: string): Values {
   if (text.startsWith('@')) return { template: text.slice(1) };
   const [first = '', ...rest] = text.split(':');
@@ -178,17 +227,31 @@ function agent(text: string): Values {
 }
 
 function setsIn(tokens: Words): readonly Element[] {
-  return clauses(tokens, KEYWORDS)
-    .slice(1)
-    .flatMap(([keyword = '', ...rest]) => {
-      if (keyword === 'op') {
-        return element('operations', {}, [
-          element('op', { ...valuesIn(rest), name: rest[0] ?? '' }),
-        ]);
-      }
-      const tag = SETS[keyword];
-      return tag === undefined ? [] : attributeSet(tag, rest);
-    });
+  const sets: Element[] = [];
+  const operations: { attributes: Values; sets: Element[] }[] = [];
+  let shared: Values = {};
+  for (const [keyword = '', ...rest] of clauses(tokens, KEYWORDS).slice(1)) {
+    if (keyword === 'operations') shared = withoutDollars(attributesIn(rest));
+    else if (keyword === 'op')
+      operations.push({
+        attributes: { ...withoutDollars(attributesIn(rest.slice(1))), name: rest[0] ?? '' },
+        sets: [],
+      });
+    else {
+      const owner = keyword.startsWith('op_') ? operations.at(-1)?.sets : undefined;
+      (owner ?? sets).push(attributeSet(SETS[keyword] ?? keyword, rest));
+    }
+  }
+  const written = operations.map((op) => element('op', op.attributes, op.sets));
+  if (written.length === 0 && Object.keys(shared).length === 0) return sets;
+  return [...sets, element('operations', shared, written)];
+}
+
+/** The shell writes `$id` and `$role` for the attributes `id` and `role`. */
+function withoutDollars(values: Values): Values {
+  return Object.fromEntries(
+    Object.entries(values).map(([key, value]) => [key.replace(/^\$/, ''), value]),
+  );
 }
 
 function attributeSet(tag: string, tokens: Words): Element {
@@ -205,12 +268,19 @@ function attributeSet(tag: string, tokens: Words): Element {
     });
   const score = /^(\d+|inf):$/.exec(tokens[0] ?? '')?.[1];
   const rules = tokens.includes('rule') ? [element('rule', {})] : [];
+  // The first word may be the set's id or score, and the words of a rule are no settings.
+  const bare = plain(tokens)
+    .filter(
+      (word) =>
+        rules.length === 0 && !word.startsWith('@') && !(word === tokens[0] && word.endsWith(':')),
+    )
+    .map((name) => element('nvpair', { name }));
   const attributes = {
     ...(id && { id }),
     ...(reference && { 'id-ref': reference }),
     ...(score && { score }),
   };
-  return element(tag, attributes, [...rules, ...pairs, ...references]);
+  return element(tag, attributes, [...rules, ...pairs, ...references, ...bare]);
 }
 
 function location(id: string, tokens: Words): Element {
@@ -225,23 +295,29 @@ function location(id: string, tokens: Words): Element {
     ...(pattern && { 'rsc-pattern': pattern }),
   };
   return element('rsc_location', attributes, [
-    ...(pattern ? [] : resourceSets(subject)),
+    ...(pattern ? [] : resourceSets(subject, 'role')),
     ...rules.map(rule),
   ]);
 }
 
 function rule([_, ...tokens]: Words): Element {
-  const { $id: id, '$id-ref': reference } = valuesIn(tokens);
+  const { 'id-ref': reference, ...others } = withoutDollars(valuesIn(tokens));
   if (reference !== undefined) return element('rule', { 'id-ref': reference });
   const terms = [...plain(tokens)];
   const score = terms[0]?.endsWith(':') ? (terms.shift() ?? '').slice(0, -1) : 'inf';
   const expressions = clauses(['and', ...terms], ['and', 'or'])
     .slice(1)
-    .map(([, first = '', second = '', value = '']) => {
+    .map(([, first = '', second = '', value = '', ...more]) => {
       if (first === 'date') return element('date_expression', {});
       if (/^(not_)?defined$/.test(first))
-        return element('expression', { operation: first, attribute: second });
+        return element('expression', {
+          ...attributesIn([value, ...more].filter(Boolean)),
+          operation: first,
+          attribute: second,
+        });
       return element('expression', {
+        ...attributesIn(more),
+        ...(second.includes(':') && { type: second.replace(/:.*/, '') }),
         attribute: first,
         operation: second.replace(/^\w+:/, ''),
         value,
@@ -250,7 +326,7 @@ function rule([_, ...tokens]: Words): Element {
   const attributes = {
     [/^[+-]?(\d+|inf|infinity)$/i.test(score) ? 'score' : 'score-attribute']: score,
     'boolean-op': terms.includes('or') ? 'or' : 'and',
-    ...(id && { id }),
+    ...others,
   };
   return element('rule', attributes, expressions);
 }
@@ -258,26 +334,49 @@ function rule([_, ...tokens]: Words): Element {
 function relation(verb: string, id: string, tokens: Words): Element {
   const strength = /^(.*):$/.exec(tokens[0] ?? '')?.[1];
   const rest = tokens.slice(strength === undefined ? 0 : 1);
-  const key = /^(mandatory|optional|serialize)$/i.test(strength ?? '') ? 'kind' : 'score';
-  const attributes = { ...valuesIn(rest), id, ...(strength && { [key]: strength }) };
-  return element(`rsc_${verb}`, attributes, resourceSets(rest));
+  const isKind = verb === 'order' && /^(mandatory|optional|serialize)$/i.test(strength ?? '');
+  const weight = isKind ? { kind: strength } : { score: strength?.replace(/^mandatory$/i, 'inf') };
+  const own = valuesIn(rest.join(' ').replace(BRACKETS, ' ').split(' '));
+  const attributes = { ...own, id, ...defined(weight) };
+  return element(
+    `rsc_${verb}`,
+    attributes,
+    resourceSets(rest, verb === 'order' ? 'action' : 'role'),
+  );
 }
 
-/** `a ( b c ) d:stop` has three sets. Brackets make a set whose members do not depend on each other. */
-function resourceSets(tokens: Words): readonly Element[] {
-  const sets = tokens.join(' ').match(/\([^)]*\)|\[[^\]]*\]|[^()[\]{}]+/g) ?? [];
-  return sets.flatMap((text) => {
+const BRACKETS = /\([^()]*\)|\[[^[\]]*\]/g;
+
+/**
+ * `a ( b c ) d:stop` has three sets. Brackets make a set whose members do not depend on each other. Outside of them, a
+ * new set begins where the role or the action changes. Two plain members are the two sides of a simple constraint.
+ */
+function resourceSets(tokens: Words, key: 'role' | 'action'): readonly Element[] {
+  const parts = tokens.join(' ').match(new RegExp(`${BRACKETS.source}|[^()[\\]{}]+`, 'g')) ?? [];
+  const isPair = parts.length === 1 && plain(tokens).length === 2;
+  return parts.flatMap((text) => {
     const inside = text.match(/[^\s()[\]]+/g) ?? [];
-    const members = plain(inside).map((word) => word.split(':'));
-    const action = members.map(([, verb]) => verb).find((verb) => verb && !/^start/i.test(verb));
-    const attributes = {
-      sequential: String(!/^[([]/.test(text)),
-      'require-all': String(!text.startsWith('[')),
-      ...(action && { action }),
+    const isBracketed = /^[([]/.test(text);
+    const runs: { state: string | undefined; ids: string[] }[] = [];
+    for (const [id = '', state] of plain(inside).map((word) => word.split(':'))) {
+      const last = runs.at(-1);
+      if (last && (isBracketed || (last.state === state && !isPair))) {
+        last.ids.push(id);
+        last.state ??= state;
+      } else runs.push({ state, ids: [id] });
+    }
+    const settings = isBracketed && {
+      sequential: 'false',
+      'require-all': String(text.startsWith('(')),
       ...valuesIn(inside),
     };
-    const references = members.map(([id = '']) => element('resource_ref', { id }));
-    return members.length === 0 ? [] : [element('resource_set', attributes, references)];
+    return runs.map(({ state, ids }) =>
+      element(
+        'resource_set',
+        { ...(state && { [key]: state }), ...settings },
+        ids.map((id) => element('resource_ref', { id })),
+      ),
+    );
   });
 }
 

@@ -1,6 +1,7 @@
 /** An element of Pacemaker's configuration, the CIB. `parseXml` and `crm-shell.ts` both produce such a tree. */
 import { XMLParser, XMLValidator } from 'fast-xml-parser';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
+import { LIMITS, limitText } from '../../lib/limits.ts';
 
 export type Values = Readonly<Record<string, string>>;
 export type Element = {
@@ -45,6 +46,8 @@ export function parseXml(text: string): Element {
 
 export const unreadable = (detail: string) => new HoldfastError('IMPORT_UNREADABLE', { detail });
 
+export const tooLarge = (detail: string) => new HoldfastError('IMPORT_TOO_LARGE', { detail });
+
 function readDocument(text: string): readonly Element[] {
   const valid = XMLValidator.validate(text);
   if (valid !== true) throw unreadable(`line ${valid.err.line}: ${valid.err.msg}`);
@@ -53,12 +56,15 @@ function readDocument(text: string): readonly Element[] {
     ignoreAttributes: false,
     attributeNamePrefix: '',
     htmlEntities: true,
+    trimValues: false,
+    maxNestedTags: LIMITS.cibNesting.most,
     stopNodes: ['cib.status'],
   });
   try {
     return elementsOf(parser.parse(text));
   } catch (error) {
-    throw unreadable(messageOf(error));
+    if (!/nested tags/i.test(messageOf(error))) throw unreadable(messageOf(error));
+    throw tooLarge(`its elements lie too deep; ${limitText(LIMITS.cibNesting)}`);
   }
 }
 

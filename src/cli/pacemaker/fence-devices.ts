@@ -5,8 +5,8 @@
  */
 import { PASSWORDS } from '../../resources/storage/power-fence/manifest.ts';
 import { type Cib, type CibNode, isFalse, matches, type Primitive } from './cib.ts';
-import { below, type Values } from './element.ts';
-import { duration } from './resources.ts';
+import { duration } from './durations.ts';
+import { below, type Element, type Values } from './element.ts';
 import { typeOf } from './unsupported.ts';
 import { Blank } from './written.ts';
 
@@ -39,12 +39,25 @@ function levelsOf(
     .toSorted((a, b) => Number(a['index']) - Number(b['index']));
   if (levels.length === 0)
     return devices.filter((device) => reaches(device, node.name)).map((device) => [device]);
-  return levels.flatMap((level) => {
-    const found = (level['devices'] ?? '')
-      .split(',')
-      .map((id) => devices.find((device) => device.id === id));
-    return found.every((primitive) => primitive !== undefined) ? [found] : [];
-  });
+  return levels.map((level) => devicesOf(level, devices)).filter((found) => found !== null);
+}
+
+function devicesOf(level: Values, devices: readonly Primitive[]): Primitive[] | null {
+  const found = (level['devices'] ?? '')
+    .split(',')
+    .map((id) => devices.find((device) => device.id === id));
+  return found.every((primitive) => primitive !== undefined) ? found : null;
+}
+
+/** Whether the entries for `devices` carry this level of the topology. */
+export function carriesLevel(
+  cib: Cib,
+  devices: readonly Primitive[],
+  { attributes }: Element,
+): boolean {
+  return (
+    devicesOf(attributes, devices) !== null && cib.nodes.some((node) => appliesTo(attributes, node))
+  );
 }
 
 function appliesTo(level: Values, { name, attributes }: CibNode): boolean {

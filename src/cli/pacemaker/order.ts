@@ -6,11 +6,23 @@ import { isWithin } from '../../linux/mounts.ts';
 import { classOf } from '../../resources/manifests.ts';
 import type { WrittenResource } from './written.ts';
 
-const isApplication = ({ type }: WrittenResource) =>
-  classOf({ type: String(type) }) === 'application';
+const RANKS = { storage: 0, foreignStorage: 1, address: 2, database: 3, application: 4 } as const;
 
-/** Only an application keeps `needs`, and only if Pacemaker lets it run without an earlier application. */
-export function ordered(resources: readonly WrittenResource[]): readonly WrittenResource[] {
+/**
+ * `holdsData`: whether a resource stands for storage or a replicated database, although its type is that of a program.
+ * Only an application keeps `needs`, and only if Pacemaker lets it run without an earlier application.
+ */
+export function ordered(
+  resources: readonly WrittenResource[],
+  holdsData: (resource: WrittenResource) => boolean,
+): readonly WrittenResource[] {
+  const rankOf = (resource: WrittenResource): number => {
+    const kind = classOf({ type: String(resource.type) });
+    if (kind !== 'application') return kind === 'address' ? RANKS.address : RANKS.storage;
+    if (!holdsData(resource)) return RANKS.application;
+    return resource.type === 'postgresql' ? RANKS.database : RANKS.foreignStorage;
+  };
+  const isApplication = (resource: WrittenResource) => rankOf(resource) === RANKS.application;
   const list: WrittenResource[] = [];
   const below = new Map<WrittenResource, readonly WrittenResource[]>();
   const place = (resource: WrittenResource): readonly WrittenResource[] => {
@@ -24,22 +36,17 @@ export function ordered(resources: readonly WrittenResource[]): readonly Written
   };
   for (const resource of resources.toSorted((a, b) => rankOf(a) - rankOf(b))) place(resource);
   return list.map((resource, at) => {
-    const needed = list
-      .slice(0, at)
-      .filter((other) => !isApplication(other) || below.get(resource)?.includes(other));
+    const own = new Set(below.get(resource));
+    const needed = list.slice(0, at).filter((other) => !isApplication(other) || own.has(other));
     const isLoose = isApplication(resource) && needed.length < at;
     return { ...resource, needs: isLoose ? needed.map(({ name }) => name) : undefined };
   });
 }
 
-function rankOf(resource: WrittenResource): number {
-  if (isApplication(resource)) return 2;
-  return classOf({ type: String(resource.type) }) === 'address' ? 1 : 0;
-}
-
 function mustFollow(first: WrittenResource, other: WrittenResource): boolean {
-  if ([first.needs, first['disk'], first['disks']].flat().includes(other.name)) return true;
-  const areMounts = first.type === 'filesystem' && other.type === 'filesystem';
+  if (first['disk'] === other.name || first.needs?.includes(other.name)) return true;
+  if (Array.isArray(first['disks']) && first['disks'].includes(other.name)) return true;
+  if (first.type !== 'filesystem' || other.type !== 'filesystem') return false;
   const [inner, outer] = [String(first['directory']), String(other['directory'])];
-  return areMounts && inner !== outer && isWithin(inner, outer);
+  return inner !== outer && isWithin(inner, outer);
 }

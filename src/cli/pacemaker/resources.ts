@@ -4,10 +4,16 @@
  */
 
 import { whyNeverTwice } from '../../config/optional.ts';
+import { assertDefined } from '../../lib/assert.ts';
 import { mapValues } from '../../lib/map.ts';
 import { isLoopback } from '../../resources/values.ts';
-import { isFalse, millisOf, type Primitive } from './cib.ts';
+import { isFalse, type Primitive } from './cib.ts';
+import type { LegNodes, Mirrors } from './drbd.ts';
+import { duration, millisOf } from './durations.ts';
 import type { Values } from './element.ts';
+import { translatePostgres } from './postgres.ts';
+import { isBlockMount, stackOf, volumeGroup } from './stack.ts';
+import { isDrbd, isReplicatedPostgres } from './unsupported.ts';
 import { Blank, nameFor, type WrittenResource } from './written.ts';
 
 export type Translation = {
@@ -21,12 +27,20 @@ export type Translation = {
   readonly timed: readonly Values[];
 };
 
-type Surroundings = {
+/** What the primitives of one failover group share. */
+export type Surroundings = {
   /** The network device for addresses that name none. */
   readonly device: string | undefined;
-  /** The primitives of the same Pacemaker group. */
-  readonly siblings: readonly Primitive[];
+  /** The primitives that become floating addresses. */
+  readonly addresses: readonly Primitive[];
+  readonly mirrors: Mirrors;
+  readonly legNodes: LegNodes;
 };
+
+/** No client reaches a loopback address, so it needs no lease, and its agent runs as it is. */
+export const isFloatingAddress = ({ agent, parameters }: Primitive): boolean =>
+  /^ocf:heartbeat:IP(addr2?|v6addr)$/.test(agent) &&
+  !isLoopback(parameters['ip'] ?? parameters['ipv6addr'] ?? '');
 
 export function translatePrimitive(primitive: Primitive, around: Surroundings): Translation {
   const translated = translateAgent(primitive, around);
@@ -41,7 +55,9 @@ function translateAgent(primitive: Primitive, around: Surroundings): Translation
   const { id, agent, parameters, operations } = primitive;
   const [standard, ...parts] = agent.split(':');
   const name = nameFor(id);
-  const own = parts[0] === 'heartbeat' ? ownType(parts[1], name, parameters, around) : null;
+  const own =
+    replicatedType(primitive, around) ??
+    (parts[0] === 'heartbeat' ? ownType(parts[1], primitive, around) : null);
   if (own !== null) return own;
   const monitor = operations
     .filter(
@@ -78,23 +94,31 @@ function translateAgent(primitive: Primitive, around: Surroundings): Translation
     const unit = parts.join(':');
     return { ...translation({ name, type: 'systemd', unit, ...timeouts }, parameters), timed };
   }
+  const devices = Object.values(parameters).flatMap((value) => around.mirrors.pathFor(value) ?? []);
+  const passed = mapValues(parameters, (value) =>
+    value === '******' ? HIDDEN : (around.mirrors.pathFor(value)?.path ?? value),
+  );
   const ocf = {
     agent: parts.join(':'),
-    parameters: Object.keys(parameters).length > 0 ? withoutStars(parameters) : undefined,
+    parameters: Object.keys(parameters).length > 0 ? passed : undefined,
     'check-level': Number(monitor?.['OCF_CHECK_LEVEL']) || undefined,
   };
-  return { ...translation({ name, type: 'ocf', ...ocf, ...timeouts }, {}), timed };
+  const beneath = devices.map(({ mirror }) => mirror);
+  return { ...translation({ name, type: 'ocf', ...ocf, ...timeouts }, {}, beneath), timed };
 }
 
 /** The crm shell prints stars in place of a password. */
-function withoutStars(parameters: Values): object {
-  const hidden = new Blank('the password that `crm configure show` has hidden', '');
-  return mapValues(parameters, (value) => (value === '******' ? hidden : value));
-}
+const HIDDEN = new Blank('the password that `crm configure show` has hidden', '');
 
-export function duration(text: string | undefined): string | undefined {
-  const ms = millisOf(text);
-  return ms === undefined ? undefined : `${ms / 1_000}s`;
+function replicatedType(primitive: Primitive, around: Surroundings): Translation | null {
+  if (isReplicatedPostgres(primitive)) {
+    const hasAddress = around.addresses.length > 0;
+    return { ...translatePostgres(primitive, { nodes: around.legNodes, hasAddress }), timed: [] };
+  }
+  if (!isDrbd(primitive)) return null;
+  const { drbd_resource: _, ...rest } = primitive.parameters;
+  const mirrors = around.mirrors.forDrbd(primitive);
+  return translation(assertDefined(mirrors.at(-1), 'a mirror'), rest, mirrors.slice(0, -1));
 }
 
 function translation(
@@ -105,7 +129,8 @@ function translation(
   return { resource, beneath, dropped: Object.keys(unused), timed: [] };
 }
 
-function ownType(type = '', name: string, given: Values, around: Surroundings): Translation | null {
+function ownType(type = '', primitive: Primitive, around: Surroundings): Translation | null {
+  const [name, given] = [nameFor(primitive.id), primitive.parameters];
   const anyDevice = around.device ?? new Blank('the network device, such as eth0', 'eth0');
   switch (type) {
     case 'IPaddr':
@@ -119,21 +144,26 @@ function ownType(type = '', name: string, given: Values, around: Surroundings): 
         nic,
         ...rest
       } = given;
-      // No client reaches such an address, so it needs no lease.
-      if (isLoopback(ip ?? '')) return null;
+      if (!isFloatingAddress(primitive)) return null;
       const address = ip && (ip.includes('/') ? ip : `${ip}/${prefixOf(ip, mask)}`);
       const parameters = { address, device: nic?.split(':')[0] || around.device };
       return translation({ name, type: 'floating-ip', ...parameters }, rest);
     }
     case 'Route': {
       const { destination, device = anyDevice, gateway, source, table, ...rest } = given;
-      const parameters = { destination, device, gateway, source, table: Number(table) || table };
+      const parameters = {
+        destination,
+        device,
+        gateway,
+        source,
+        table: /^[1-9]\d*$/.test(table ?? '') ? Number(table) : table,
+      };
       return translation({ name, type: 'route', ...parameters }, rest);
     }
     case 'Filesystem': {
       const { device = '', directory, fstype = '', options, ...rest } = given;
-      if (/^(nfs4?|cifs|smbfs|glusterfs|ceph|tmpfs|none)$/.test(fstype)) return null;
-      const { stack, volume } = stackOf(device);
+      if (!isBlockMount(given)) return null;
+      const { stack, volume } = stackOf(device, around.mirrors);
       const parameters = {
         disk: stack.at(-1)?.name,
         volume,
@@ -146,11 +176,12 @@ function ownType(type = '', name: string, given: Values, around: Surroundings): 
     case 'LVM':
     case 'LVM-activate': {
       const { volgrpname = '', vgname = volgrpname, ...rest } = given;
-      const [disk, group] = volumeGroup(vgname);
+      const [disk, group] = volumeGroup(vgname, around.mirrors);
       return translation(group, rest, [disk]);
     }
     case 'nfsserver': {
-      const floating = around.siblings.find(({ agent }) => /:IPaddr2?$/.test(agent));
+      const floating =
+        around.addresses.find(({ top }) => top === primitive.top) ?? around.addresses[0];
       const {
         nfs_shared_infodir: directory,
         nfs_ip: address = floating?.parameters['ip'],
@@ -179,56 +210,4 @@ function prefixOf(ip: string, mask: string | undefined): string | number {
     .map((octet) => Number(octet).toString(2))
     .join('')
     .replaceAll('0', '').length;
-}
-
-/** In /dev/mapper, a doubled dash belongs to a name, and a single dash separates group and volume. */
-const MAPPED_VOLUME = /^\/dev\/mapper\/((?:[^-]|--)+)-(?!part\d+$)((?:[^-]|--)+)$/;
-const VOLUME = /^\/dev\/(?!mapper\/)([^/]+)\/([^/]+)$/;
-const PARTITION =
-  /^(.*)-part(\d+)$|^(\/dev\/.*(?:[shv]d[a-z]+|mpath[a-z]+))(\d+)$|^(\/dev\/.*\d)p(\d+)$/;
-const WWN = /\/(?:wwn-0x|scsi-3|dm-uuid-mpath-3|dm-name-3|mapper\/3)([0-9a-f]{16}|[0-9a-f]{32})$/;
-
-/** The resources that a device name stands for, the lowest first. */
-function stackOf(device: string): {
-  stack: readonly WrittenResource[];
-  volume?: string | undefined;
-} {
-  const mapped = MAPPED_VOLUME.exec(device)?.map((part) => part.replaceAll('--', '-'));
-  const [, group, volume] = mapped ?? VOLUME.exec(device) ?? [];
-  if (group !== undefined) return { stack: volumeGroup(group), volume };
-  const [, whole = device, number] = PARTITION.exec(device)?.filter(Boolean) ?? [];
-  const name = nameFor(`disk-${whole.split('/').at(-1)}`);
-  const wwn = WWN.exec(whole)?.[1];
-  const identity = wwn
-    ? `naa.${wwn}`
-    : new Blank(`the identity of ${whole}, from \`holdfast disk list\``, name);
-  const disk = diskOf(name, identity);
-  if (number === undefined) return { stack: [disk] };
-  const parameters = { disk: name, number: Number(number) };
-  return {
-    stack: [disk, { name: nameFor(`${name}-part${number}`), type: 'partition', ...parameters }],
-  };
-}
-
-function volumeGroup(group: string): readonly [disk: WrittenResource, group: WrittenResource] {
-  const name = nameFor(`disk-${group}`);
-  const identity = new Blank(
-    `the identity of the disk of ${group}; add a disk for each further line of \`pvs\``,
-    name,
-  );
-  const parameters = { vgname: group, disks: [name] };
-  return [
-    diskOf(name, identity),
-    { name: nameFor(`vg-${group}`), type: 'volume-group', ...parameters },
-  ];
-}
-
-export function diskOf(name: string, identity: string | Blank): WrittenResource {
-  return { name, type: 'disk', identity };
-}
-
-/** The disks that a `fence_scsi` or a `fence_mpath` names. */
-export function disksOf({ parameters }: Primitive): readonly WrittenResource[] {
-  const devices = parameters['devices']?.match(/[^\s,]+/g) ?? [];
-  return devices.flatMap((device) => stackOf(device).stack.slice(0, 1));
 }

@@ -5,16 +5,24 @@
  * message, and the next draft is written without it.
  */
 import { checkGroupsFile, type WantedGroups } from '../../config/groups-file.ts';
+import { assert, assertDefined } from '../../lib/assert.ts';
+import { HoldfastError } from '../../lib/error.ts';
+import { excessOf, LIMITS, limitText } from '../../lib/limits.ts';
+import { wrapped } from '../render/terminal.ts';
 import { type Cib, type Primitive, readCib } from './cib.ts';
 import { readConstraints } from './constraints.ts';
 import { Draft } from './draft.ts';
-import { unreadable } from './element.ts';
-import { droppedFenceParameters } from './fence-devices.ts';
-import { type Translation, translatePrimitive } from './resources.ts';
-import { adviceFor, clusterNotes, isFenceDevice, type Note, notesFor } from './unsupported.ts';
+import { Mirrors, WAY_FROM_DRBD } from './drbd.ts';
+import { leftovers } from './leftovers.ts';
+import { type Locations, legNodesOf, locationsIn } from './policy.ts';
+import { WAY_FROM_POSTGRES } from './postgres.ts';
+import { isFloatingAddress, type Translation, translatePrimitive } from './resources.ts';
+import { clusterNotes, notesFor } from './settings.ts';
+import { formUnits, nameOf, type Unit } from './units.ts';
+import { adviceFor, isFenceDevice, type Note } from './unsupported.ts';
 import { textWithBlanks, textWithSamples } from './written.ts';
 
-type Resource = Pick<Primitive, 'id' | 'agent'>;
+type Resource = Pick<Primitive, 'id' | 'agent' | 'top'>;
 
 export type Imported = {
   readonly nodes: readonly string[];
@@ -26,27 +34,46 @@ export type Imported = {
   readonly wanted: WantedGroups;
   /** Each primitive is in exactly one of these two lists. */
   readonly translated: readonly (Resource & {
-    readonly top: string;
     readonly type: string;
     readonly groups: readonly string[];
   })[];
   readonly listed: readonly (Resource & Note)[];
   /** Constraints and settings that the file does not carry. */
   readonly notes: readonly Note[];
+  /** For each group whose data need a step of the operator before it may serve. */
+  readonly migrations: readonly Note[];
 };
 
-/** `device` is the network device for addresses that name none. @throws {HoldfastError} IMPORT_UNREADABLE */
+/** Each resource takes more than this in a definition. */
+const LEAST_RESOURCE_BYTES = 128;
+
+const MIGRATIONS = [
+  ['mirror', WAY_FROM_DRBD],
+  ['replicated', WAY_FROM_POSTGRES],
+] as const;
+
+/** `device` is the network device for addresses that name none. @throws {HoldfastError} IMPORT_UNREADABLE, or the code of a limit */
 export function translate(text: string, device?: string): Imported {
   const cib = readCib(text);
-  const { draft, wanted, refused, translations } = acceptedDraft(cib, device);
+  const { draft, wanted, refused, translations, units } = acceptedDraft(cib, device);
+  assert(draft.separated().length === 0, 'each group has the storage of its resources, or a blank');
   const fates = cib.primitives.map((primitive) => ({
     primitive,
     groups: refused.has(primitive) ? [] : draft.groupsOf(primitive),
   }));
   const kept = fates.filter(({ groups }) => groups.length > 0);
+  const migrations = MIGRATIONS.flatMap(([type, advice]) =>
+    draft.file.groups
+      .filter(({ resources }) => resources.some((resource) => resource.type === type))
+      .map(({ name }) => ({ id: name, advice })),
+  );
+  const heading = [...new Set(migrations.map(({ advice }) => advice))].flatMap((advice) =>
+    wrapped(advice, 110),
+  );
   return {
     nodes: cib.nodes.map(({ name }) => name),
-    ...textWithBlanks(draft.file),
+    ...textWithBlanks(draft.file, heading),
+    migrations,
     wanted,
     translated: kept.map(({ primitive, groups }) => {
       return {
@@ -62,15 +89,18 @@ export function translate(text: string, device?: string): Imported {
       .map(({ primitive }) => ({
         id: primitive.id,
         agent: primitive.agent,
+        top: primitive.top,
         advice: refused.get(primitive) ?? whyUnused(primitive),
       })),
     notes: [
-      ...kept.flatMap(({ primitive }) => [
-        ...notesFor(primitive, translations.get(primitive)?.timed ?? []),
-        ...droppedParameters(primitive, translations.get(primitive)),
-      ]),
+      ...kept.flatMap(({ primitive }) => notesFor(primitive, translations.get(primitive))),
+      ...units.notes,
       ...draft.notes,
       ...clusterNotes(cib),
+      ...leftovers(
+        cib,
+        kept.map(({ primitive }) => primitive),
+      ),
     ],
   };
 }
@@ -78,30 +108,34 @@ export function translate(text: string, device?: string): Imported {
 /** Each round refuses at least one more primitive, so the loop ends. */
 function acceptedDraft(cib: Cib, device: string | undefined) {
   const constraints = readConstraints(cib);
-  const nodes = cib.nodes.map(({ name }) => name);
-  const siblings = Map.groupBy(cib.primitives, ({ top }) => top);
-  const refused = new Map<Primitive, string>();
-  for (const primitive of cib.primitives) {
-    const advice = adviceFor(primitive);
-    if (advice !== null) refused.set(primitive, advice);
-  }
+  const locations = locationsIn(constraints);
+  const links = constraints.flatMap((constraint) =>
+    constraint.kind === 'relation' ? constraint.links : [],
+  );
+  const services = cib.primitives.filter((primitive) => !isFenceDevice(primitive));
+  const units = formUnits({ cib, services, links, locations });
+  // An excerpt of a configuration may lack its nodes.
+  const nodes = cib.nodes.length < 2 ? null : cib.nodes.map(({ name }) => name);
+  const refused = refusedAtOnce(cib, units.all);
   for (;;) {
-    const left = cib.primitives.filter((primitive) => !refused.has(primitive));
-    const services = left.filter((primitive) => !isFenceDevice(primitive));
+    const isLeft = (primitive: Primitive) => !refused.has(primitive);
     const translations = new Map(
-      services.map((service) => [
-        service,
-        translatePrimitive(service, { device, siblings: siblings.get(service.top) ?? [] }),
-      ]),
+      units.all.flatMap((unit) => translateUnit({ cib, locations, device }, unit, isLeft)),
     );
-    const draft = new Draft({
-      cib,
-      constraints,
-      translations,
-      fenceDevices: left.filter(isFenceDevice),
-    });
-    const { wanted, faults } = checkGroupsFile('groups.yaml', textWithSamples(draft.file), nodes);
-    if (wanted !== null) return { draft, wanted, refused, translations };
+    const fenceDevices = cib.primitives.filter(
+      (primitive) => isFenceDevice(primitive) && isLeft(primitive),
+    );
+    const draft = new Draft({ cib, constraints, locations, units, translations, fenceDevices });
+    const excess = excessOf(LIMITS.groups, draft.file.groups.length);
+    if (excess !== null)
+      throw new HoldfastError('TOO_MANY_GROUPS', { detail: `the import yields ${excess}` });
+    const { wanted, faults: all } = checkGroupsFile(
+      'groups.yaml',
+      textWithSamples(draft.file),
+      nodes,
+    );
+    if (wanted !== null) return { draft, wanted, refused, translations, units };
+    const faults = all.filter(({ severity }) => severity === 'error');
     const before = refused.size;
     for (const { path, detail, remedy } of faults) {
       for (const primitive of draft.originOf(path.split(/[.[\]]+/))) {
@@ -112,24 +146,49 @@ function acceptedDraft(cib: Cib, device: string | undefined) {
           );
       }
     }
-    if (refused.size === before) throw unreadable(`${faults[0]?.path}: ${faults[0]?.detail}`);
+    if (refused.size > before) continue;
+    const { code, path, detail } = assertDefined(faults[0], 'a fault');
+    throw new HoldfastError(code, {
+      detail: `the import yields a file that Holdfast refuses: ${[path, detail].filter(Boolean).join(': ')}`,
+    });
   }
+}
+
+/** A unit that cannot fit into a definition is not drafted, because its time would grow faster than its size. */
+function refusedAtOnce(cib: Cib, units: readonly Unit[]): Map<Primitive, string> {
+  const refused = new Map<Primitive, string>();
+  for (const unit of units) {
+    if (unit.length * LEAST_RESOURCE_BYTES <= LIMITS.definitionBytes.most) continue;
+    const advice = `Its group would have ${unit.length} resources, but ${limitText(LIMITS.definitionBytes)}. Split that group.`;
+    for (const primitive of unit) refused.set(primitive, advice);
+  }
+  for (const primitive of cib.primitives) {
+    const advice = adviceFor(primitive);
+    if (advice !== null) refused.set(primitive, advice);
+  }
+  return refused;
+}
+
+type Cluster = {
+  readonly cib: Cib;
+  readonly locations: Locations;
+  readonly device: string | undefined;
+};
+
+function translateUnit(
+  { cib, locations, device }: Cluster,
+  unit: Unit,
+  isLeft: (primitive: Primitive) => boolean,
+): readonly (readonly [Primitive, Translation])[] {
+  const left = unit.filter(isLeft);
+  const legNodes = legNodesOf(cib, locations, unit);
+  const mirrors = new Mirrors(nameOf(unit), unit, legNodes);
+  const around = { device, addresses: left.filter(isFloatingAddress), mirrors, legNodes };
+  return left.map((primitive) => [primitive, translatePrimitive(primitive, around)]);
 }
 
 function whyUnused(primitive: Primitive): string {
   return isFenceDevice(primitive)
-    ? 'Fencing is off, the device reaches no node, or every group that moves is fenced by its `disk`.'
+    ? 'Fencing is off, the device reaches no node, or every group that moves is fenced by its own storage.'
     : 'No node may run this clone. Define a group with `only` for each node that shall run it.';
-}
-
-/** A primitive without a translation is a fence device. */
-function droppedParameters(primitive: Primitive, translation?: Translation): readonly Note[] {
-  const type = translation?.resource.type ?? 'power-fence';
-  const hasCheckLevel = primitive.operations.some((op) => Number(op['OCF_CHECK_LEVEL']) > 0);
-  const dropped = [
-    ...(translation?.dropped ?? droppedFenceParameters(primitive)),
-    ...(hasCheckLevel && type !== 'ocf' ? ['OCF_CHECK_LEVEL'] : []),
-  ];
-  if (dropped.length === 0) return [];
-  return [{ id: primitive.id, advice: `A ${type} does not take ${dropped.join(', ')}.` }];
 }

@@ -6,11 +6,11 @@ import { isName } from '../../cluster/name.ts';
  * A value that Pacemaker's configuration does not hold. The file gets an empty value with a comment, so `apply`
  * refuses it until the operator has filled it in. `sample` stands in for it when the import checks its own work.
  */
-export class Blank {
+export class Blank<Sample = unknown> {
   readonly what: string;
-  readonly sample: unknown;
+  readonly sample: Sample;
 
-  constructor(what: string, sample: unknown) {
+  constructor(what: string, sample: Sample) {
     this.what = what;
     this.sample = sample;
   }
@@ -52,7 +52,11 @@ export function textWithSamples(file: WrittenFile): string {
   return JSON.stringify(file, (_, value) => (value instanceof Blank ? value.sample : value));
 }
 
-export function textWithBlanks(file: WrittenFile): {
+/** `heading` has the lines of a comment at the top. */
+export function textWithBlanks(
+  file: WrittenFile,
+  heading: readonly string[],
+): {
   readonly text: string;
   readonly blanks: number;
 } {
@@ -60,9 +64,12 @@ export function textWithBlanks(file: WrittenFile): {
   const replace = (_: unknown, value: unknown) => {
     if (!(value instanceof Blank)) return value;
     blanks += 1;
-    return Object.assign(new Scalar(null), { comment: ` fill in: ${value.what}` });
+    return Object.assign(new Scalar(null), {
+      comment: ` fill in: ${value.what.replace(/\s+/g, ' ')}`,
+    });
   };
   const document = new Document(file, replace, { aliasDuplicateObjects: false });
+  document.commentBefore = heading.map((line) => ` ${line}`).join('\n') || null;
   visit(document, {
     Seq: (_, list) => void Object.assign(list, { flow: list.items.every(isScalar) }),
   });

@@ -15,6 +15,11 @@ export const CONFIG = {
     cause: 'the groups file cannot be created; the import never overwrites a file',
     remedy: 'name a new file in a writable directory with --output',
   },
+  IMPORT_TOO_LARGE: {
+    cause: "Pacemaker's configuration is past a limit of the import",
+    remedy:
+      'import the output of `pcs cluster cib --config`, which has no status, or import it in parts',
+  },
   IMPORT_UNREADABLE: {
     cause: "the input is not a Pacemaker cluster's configuration or status",
     remedy: 'save the whole output of `pcs cluster cib` or `crm configure show`, and import that',

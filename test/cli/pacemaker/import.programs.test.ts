@@ -111,7 +111,7 @@ test('an NFS server and its export become our own types', () => {
   ]);
 });
 
-test.each(['device=/dev/drbd0 fstype=ext4', 'device=/dev/sdb fstype=ext2'])(
+test.each(['device=/dev/md0 fstype=ext4', 'device=/dev/sdb fstype=ext2'])(
   'an application cannot be applied without its file system on %s',
   (parameters) => {
     const fs = `primitive fs Filesystem params directory=/srv ${parameters}`;
@@ -137,7 +137,7 @@ test('a fencing level that lacks one of its devices is left out', () => {
     { node: 'a', program: 'fence_ipmilan', options: { ip: '10.0.0.1' } },
     { node: 'c', program: 'fence_apc', options: { port: 'c' } },
   ]);
-  expect(ids(notes)).toEqual(['b']);
+  expect(ids(notes)).toEqual(['b', 'fencing-topology']);
 });
 
 test('a resource that an opt-in cluster runs nowhere gets a note', () => {
