@@ -5,6 +5,7 @@
  * A new route of the daemon stays closed until it is added here. Invitations and membership stay closed on purpose.
  */
 
+import { createHmac, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { z } from 'zod';
@@ -19,8 +20,9 @@ import { changedValues } from '../config/written.ts';
 import { HoldfastError } from '../lib/error.ts';
 import { tailOf } from '../linux/process/program-log.ts';
 import { narrowed } from '../operator/api/alerts.ts';
-import type { ClusterEvent } from '../operator/api/operator.ts';
+import type { Answer, ClusterEvent, ClusterStatus } from '../operator/api/operator.ts';
 import { REQUESTS } from '../operator/api/requests.ts';
+import { digestOf } from '../operator/api/status-digest.ts';
 import { whyGroup, whyNode } from '../operator/explain/why.ts';
 import { whyVolume } from '../operator/explain/why-volume.ts';
 import { badRequest, checked } from '../operator/server/http.ts';
@@ -43,7 +45,8 @@ type Asked = Readonly<{
 type Route = readonly [role: Role | null, run: (asked: Asked) => Promise<unknown>];
 
 const ROUTES: Readonly<Record<string, Route>> = {
-  'GET /v1/status': [null, status],
+  'GET /v1/status': [null, statusWithDigest],
+  'GET /v1/status/digest': [null, statusDigest],
   'GET /v1/history': [null, history],
   'GET /v1/timeline': [null, timelines],
   'GET /v1/latency': [null, ({ daemon }) => daemon.get('latency', {})],
@@ -66,6 +69,7 @@ const ROUTES: Readonly<Record<string, Route>> = {
 
 const NAME = /(?<=^\/v1\/(?:groups|volumes|members)\/)\w[\w.-]{0,63}(?=\/)/;
 const OUTPUT_BYTES = 4_096;
+const DIGEST_KEY = randomBytes(32);
 
 /** @throws {HoldfastError} UNKNOWN_ROUTE, ROLE_MISSING, BAD_REQUEST, or the daemon's refusal */
 export function answer(method: string, path: string, asked: Omit<Asked, 'name'>) {
@@ -95,8 +99,29 @@ function demand(user: User, role: Role, group: string): void {
   if (!may(user, role, group)) throw new HoldfastError('ROLE_MISSING', { role, group });
 }
 
-async function status({ daemon, user }: Asked) {
+/** It also changes with the user's roles. The key keeps a user from testing guesses about hidden groups. */
+function digestFor(user: User, ofDaemon: string): string {
+  return createHmac('sha256', DIGEST_KEY)
+    .update(JSON.stringify([user, ofDaemon]))
+    .digest('base64url');
+}
+
+async function statusDigest({ daemon, user }: Asked) {
+  const answer = await daemon.get('statusDigest', {});
+  return { ...answer, data: digestFor(user, answer.data) };
+}
+
+/** The digest comes from this very status. One from another request might be newer, and hide a change for good. */
+async function statusWithDigest({ daemon, user }: Asked) {
   const whole = await daemon.get('status', {});
+  return { ...visiblePart(whole, user), digest: digestFor(user, digestOf(whole)) };
+}
+
+async function status({ daemon, user }: Asked) {
+  return visiblePart(await daemon.get('status', {}), user);
+}
+
+function visiblePart(whole: Answer<ClusterStatus>, user: User): Answer<ClusterStatus> {
   if (may(user, 'look', ALL)) return whole;
   const groups = whole.data.groups
     .filter((group) => isVisible(user, group))

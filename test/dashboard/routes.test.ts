@@ -28,7 +28,7 @@ const GUARDED: readonly Row[] = [
   ['POST /v1/mode', 'define', ALL, { subject: NODE, mode: 'maintenance' }],
 ];
 /** These leave out the groups that the user may not see. */
-const OPEN = ['status', 'history', 'timeline', 'latency', 'members/NAME/why'].map(
+const OPEN = ['status', 'status/digest', 'history', 'timeline', 'latency', 'members/NAME/why'].map(
   (path) => `GET /v1/${path}`,
 );
 

@@ -50,6 +50,24 @@ export function show(region: Element, ...wanted: readonly Child[]): void {
   matchChildren(region, holder);
 }
 
+/** One child of a region. `isCounting`: its text changes as time passes, so it matters also out of sight. */
+export type Row = Readonly<{ isCounting: boolean; view(): HTMLElement }>;
+
+/** Like `show`, for a region that has these rows already. It builds only the rows in the window, and those that count. */
+export function showInSight(region: Element, rows: readonly Row[]): void {
+  const isInSight = (element: Element): boolean => {
+    const { top, bottom } = element.getBoundingClientRect();
+    return bottom > 0 && top < window.innerHeight;
+  };
+  const isNear = isInSight(region);
+  // Each measurement after a change would cost a layout, so all of them come first.
+  const due = rows.flatMap((row, at) => {
+    const here = region.children[at];
+    return here && (row.isCounting || (isNear && isInSight(here))) ? { here, row } : [];
+  });
+  for (const { here, row } of due) matchNode(here, row.view());
+}
+
 function matchChildren(region: Node, wanted: Node): void {
   const all = [...wanted.childNodes];
   for (const [at, next] of all.entries()) {

@@ -11,23 +11,37 @@ import { ask } from './daemon.ts';
 import type { User } from './roles.ts';
 
 export type Facts = Readonly<{
-  /** When the status arrived, on the browser's wall clock. */
+  /** When the node last confirmed the status, on the browser's wall clock. */
   atMs: number;
+  /** When the status arrived. The ages in it count up to this moment. */
+  loadedMs: number;
   user: User;
   /** The address of the operator's Grafana. */
   grafana: Answer<string | null>;
-  status: Answer<ClusterStatus>;
+  status: Answer<ClusterStatus> & { readonly digest?: string };
   history: Answer<readonly HistoryEntry[]>;
   timelines: Answer<readonly Timeline[]>;
 }>;
 
-/** Loads the past only if the log has grown, or if the roles have changed. */
+/** Asks only for a digest while nothing changes. The result then has the same `status` object as `old`. */
 export async function loadFacts(old: Facts | null): Promise<Facts> {
-  const [{ data: user }, status] = await Promise.all([
-    ask<User>('/v1/user'),
-    ask<ClusterStatus>('/v1/status'),
-  ]);
+  if (old !== null && (await isStillTrue(old))) return { ...old, atMs: Date.now() };
+  return await reload(old);
+}
+
+async function isStillTrue({ status, history, timelines }: Facts): Promise<boolean> {
+  // The dashboard shares each answer for a moment, so the past may have arrived without the newest entry.
+  if ([history, timelines].some(({ appliedIndex }) => appliedIndex !== status.appliedIndex))
+    return false;
+  return (await ask<string>('/v1/status/digest')).data === status.digest;
+}
+
+/** Loads the past only if the log has grown, or if the roles have changed. */
+async function reload(old: Facts | null): Promise<Facts> {
+  const status = await ask<ClusterStatus>('/v1/status');
   const atMs = Date.now();
+  // In this order, the roles are never older than the digest, which covers them.
+  const { data: user } = await ask<User>('/v1/user');
   const isSameUser = JSON.stringify(user) === JSON.stringify(old?.user);
   const past = <T>(path: string, known: Answer<T> | undefined) =>
     isSameUser && known?.appliedIndex === status.appliedIndex ? known : ask<T>(path);
@@ -36,7 +50,7 @@ export async function loadFacts(old: Facts | null): Promise<Facts> {
     past('/v1/timeline', old?.timelines),
     old?.grafana ?? ask<string | null>('/v1/grafana'),
   ]);
-  return { atMs, user, grafana, status, history, timelines };
+  return { atMs, loadedMs: atMs, user, grafana, status, history, timelines };
 }
 
 /** Takes a second if a node is dead, so the status does not wait for it. Old figures would mislead. */

@@ -1,13 +1,13 @@
 /**
- * The page's entry point. It loads the facts after each event. Silence and round trips change without events, so it
- * also asks every second.
+ * The page's entry point. It asks for the facts after each event. Silence and round trips change without events, so it
+ * also asks every second. While the facts stay the same, it draws only what moves with time.
  */
 
 import { messageOf } from '../../lib/error.ts';
 import type { LatencyStatus } from '../../operator/api/operator.ts';
 import { follow, signIn } from './daemon.ts';
 import { tell } from './dialog.ts';
-import { byId, h, show } from './dom.ts';
+import { byId, h, show, showInSight } from './dom.ts';
 import { type Facts, loadFacts, loadLatencies } from './facts.ts';
 import { act } from './orders.ts';
 import { followTheme } from './theme.ts';
@@ -15,7 +15,7 @@ import { groupsView } from './view-groups.ts';
 import { grafanaView, historyView } from './view-history.ts';
 import { lostHeadline, lostView, wayOut } from './view-lost.ts';
 import { nodesView } from './view-nodes.ts';
-import { ownersView } from './view-owners.ts';
+import { ownerRows } from './view-owners.ts';
 import { alertsView, headline, lastView } from './view-verdict.ts';
 import { volumesView } from './view-volumes.ts';
 
@@ -56,13 +56,22 @@ function draw(): void {
   show(byId('last'), ...lastView(facts));
   show(byId('groups'), ...groupsView(facts, opened));
   byId('owners-section').hidden = facts.status.data.groups.length === 0;
-  show(byId('owners'), ...ownersView(facts, lost?.forMs ?? 0));
+  show(byId('owners'), ...ownerRows(facts, lost?.forMs ?? 0).map(({ view }) => view()));
   byId('volumes-section').hidden = !facts.status.data.volumes?.length;
   show(byId('volumes'), ...volumesView(facts, opened));
-  show(byId('nodes'), ...nodesView(facts, latencies, byId('nodes').clientWidth));
+  drawNodes(facts);
   show(byId('history'), historyView(facts.history.data, null));
   show(byId('grafana'), grafanaView(facts.grafana.data));
   if (lost) disableRequests();
+}
+
+function drawNodes(shown: Facts): void {
+  show(byId('nodes'), ...nodesView(shown, latencies, byId('nodes').clientWidth));
+}
+
+/** The bars move with the axis. With hundreds of groups, moving those out of sight would take most of the page's time. */
+function moveBars(): void {
+  if (facts !== null && trouble === null) showInSight(byId('owners'), ownerRows(facts, 0));
 }
 
 /** Each button but those that open a group needs an answer. The next `draw` enables them again. */
@@ -74,6 +83,7 @@ function disableRequests(): void {
 async function refresh(): Promise<void> {
   if (isLoading) return;
   isLoading = true;
+  const drawn = trouble === null ? facts?.status : undefined;
   try {
     facts = await loadFacts(facts);
     trouble = null;
@@ -83,7 +93,10 @@ async function refresh(): Promise<void> {
     if (facts !== null && SIGNED_OUT.includes(trouble.name)) location.reload();
   }
   isLoading = false;
-  draw();
+  if (facts !== null && trouble === null && facts.status === drawn) {
+    moveBars();
+    drawNodes(facts);
+  } else draw();
 }
 
 async function tick(): Promise<void> {
@@ -116,6 +129,8 @@ async function start(): Promise<void> {
   followTheme(byId('theme') as HTMLSelectElement);
   document.addEventListener('click', clicked);
   window.addEventListener('resize', draw);
+  window.addEventListener('beforeprint', draw);
+  window.addEventListener('scroll', moveBars);
   byId('cluster').addEventListener('change', ({ target }) => {
     const { name, value } = target as HTMLSelectElement;
     opened.set(name, value);

@@ -11,7 +11,7 @@ import {
   withPresent,
 } from '../../operator/explain/periods.ts';
 import { isBlocked } from '../../operator/explain/problem-line.ts';
-import { type Child, h, mark, quiet } from './dom.ts';
+import { type Child, h, mark, quiet, type Row } from './dom.ts';
 import type { Facts } from './facts.ts';
 import { axisFor } from './time-axis.ts';
 
@@ -23,10 +23,11 @@ const LISTED_OUTAGES = 3;
 type Scale = Readonly<{ startMs: number; factsMs: number; nowMs: number; nodes: string[] }>;
 
 /** `lostForMs`: how long the page has had no answer; 0 if it has one. */
-export function ownersView({ status, history, atMs }: Facts, lostForMs: number): Child[] {
+export function ownerRows({ status, history, atMs, loadedMs }: Facts, lostForMs: number): Row[] {
   const { groups, members, quorate } = status.data;
   // The browser's clock may be behind that of the nodes.
-  const factsMs = Math.max(atMs, history.data.at(-1)?.atMs ?? 0);
+  const newestMs = history.data.at(-1)?.atMs ?? 0;
+  const factsMs = Math.max(atMs, newestMs);
   const nowMs = factsMs + lostForMs;
   const oldestMs = history.data[0]?.atMs ?? factsMs;
   const entriesOf = Map.groupBy(history.data, ({ group }) => group);
@@ -34,8 +35,8 @@ export function ownersView({ status, history, atMs }: Facts, lostForMs: number):
     const entries = entriesOf.get(group.group) ?? [];
     const owner = group.phase === 'serving' && group.upTo === undefined ? group.owner : null;
     const past = periodsOf({ entries, oldestMs, owner, isBlocked: quorate && isBlocked(group) });
-    const present = { atMs: factsMs, oldestMs, isQuorate: quorate };
-    return { ...group, periods: withPresent(past, group, present) };
+    const present = { atMs: Math.max(loadedMs, newestMs), oldestMs, isQuorate: quorate };
+    return { group: group.group, periods: withPresent(past, group, present) };
   });
   const { lengthMs, labels } = axisFor(
     rows.flatMap(({ periods }) => periods),
@@ -43,7 +44,7 @@ export function ownersView({ status, history, atMs }: Facts, lostForMs: number):
   );
   const nodes = members.map(({ node }) => node);
   const scale = { startMs: nowMs - lengthMs, factsMs, nowMs, nodes };
-  const tracks = rows.map(({ group, periods }) => {
+  const track = (group: string, periods: readonly Period[]) => {
     const shown = periods.filter(({ endMs }) => (endMs ?? factsMs) > scale.startMs);
     const outages = shown.filter((period) => period.kind === 'outage');
     const notes = outages.slice(-LISTED_OUTAGES).map((outage) => outageNote(outage, factsMs));
@@ -62,9 +63,16 @@ export function ownersView({ status, history, atMs }: Facts, lostForMs: number):
       h('div', { class: 'track' }, ...bars),
       h('div', { class: 'outages' }, ...(notes.length > 0 ? notes : [quiet('no recorded outage')])),
     );
-  });
-  const axis = h('div', { class: 'axis' }, ...labels.map(quiet));
-  return [h('div', { class: 'owner-row' }, axis), ...tracks];
+  };
+  const axis = () =>
+    h('div', { class: 'owner-row' }, h('div', { class: 'axis' }, ...labels.map(quiet)));
+  return [
+    { isCounting: true, view: axis },
+    ...rows.map(({ group, periods }) => ({
+      isCounting: periods.some(({ kind, endMs }) => kind === 'outage' && endMs === null),
+      view: () => track(group, periods),
+    })),
+  ];
 }
 
 function outageText(outage: Outage, factsMs: number): string {
