@@ -177,9 +177,12 @@ export const namesIn = (set: Element): readonly string[] =>
   below(set, 'nvpair').flatMap(({ attributes }) => attributes['name'] ?? []);
 
 /** Whether it serves on one node at a time, so that a failover group can hold it. */
-export function isSingle({ within, meta }: Primitive): boolean {
-  const promoted = meta['promoted-max'] ?? meta['master-max'] ?? meta['master_max'] ?? '1';
-  return within === null || (within === 'promotable' && Number(promoted) <= 1);
+export function isSingle({ within, meta, parameters }: Primitive): boolean {
+  if (within !== 'promotable') return within === null;
+  // Old clusters have the options of a clone among its parameters.
+  const options = { ...parameters, ...meta };
+  const promoted = options['promoted-max'] ?? options['master-max'] ?? options['master_max'] ?? '1';
+  return Number(promoted) <= 1;
 }
 
 export const isTrue = (text = ''): boolean => /^(true|yes|y|on|1)$/i.test(text);

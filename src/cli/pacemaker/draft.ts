@@ -5,11 +5,11 @@ import type { Cib, Primitive } from './cib.ts';
 import type { Constraint } from './constraints.ts';
 import { type FenceEntry, fenceEntries } from './fence-devices.ts';
 import { Layout } from './layout.ts';
-import { ordered } from './order.ts';
+import { ordered, withAddressesInPlace } from './order.ts';
 import { capacityOf, type Locations, limitsOf, placementOf, rankedNodes } from './policy.ts';
 import type { Translation } from './resources.ts';
 import { diskOf, disksOf, sampleIdentity } from './stack.ts';
-import { holdsData, type Use } from './storage.ts';
+import { holdsData, isStorage, type Use } from './storage.ts';
 import { nameOf, type Unit, type Units } from './units.ts';
 import { DISK_FENCE, type Note, typeOf } from './unsupported.ts';
 import {
@@ -66,6 +66,7 @@ export class Draft {
     this.file = { groups: this.#groups.map(({ group }) => group), capacity: capacityOf(cib) };
     this.notes = [
       ...this.#lackingStorage(),
+      ...this.#distantStorage(),
       ...this.#layout.notes,
       ...this.#unplacedGroups(),
       ...this.#unfencedNodes(),
@@ -143,16 +144,14 @@ export class Draft {
     const lacking = [...(this.#layout.lacking.get(unit) ?? [])].map(blankFor);
     const all = [...lacking, ...unit.flatMap((primitive) => this.#stackOf(primitive))];
     const distinct = new Map(all.map((resource) => [JSON.stringify(resource), resource]));
-    // Pacemaker starts the addresses after the promotion, but a `postgresql` needs them to listen on.
-    const hasDatabase = all.some(({ type }) => type === 'postgresql');
-    return [...distinct.values()].map(({ name, type, ...rest }) => {
-      if (hasDatabase && type === 'floating-ip') return { name, type, ...rest };
+    const resources = [...distinct.values()].map(({ name, type, ...rest }) => {
       const needs = (tops.get(name) ?? [])
         .flatMap((top) => [...this.#layout.needs.of(top)])
         .flatMap((primitive) => this.#stackOf(primitive).at(-1)?.name ?? [])
         .filter((other) => other !== name);
       return { name, type, needs: unlessEmpty(needs), ...rest };
     });
+    return withAddressesInPlace(resources);
   }
 
   #stackOf(primitive: Primitive): readonly WrittenResource[] {
@@ -209,6 +208,26 @@ export class Draft {
         advice: `It seems to use the data of ${id}, which cannot be in its group. Fill in the blank for it, or delete that.`,
       })),
     );
+  }
+
+  /** Only the operator knows whether a group that waits for another service also reads that service's files. */
+  #distantStorage(): readonly Note[] {
+    const { units, apart } = this.#layout;
+    const stores = new Set(units.filter((unit) => unit.some(isStorage)));
+    return units
+      .filter((unit) => !stores.has(unit))
+      .flatMap((unit) =>
+        this.#layout
+          .after(unit)
+          .filter(
+            (other) =>
+              stores.has(other) && !apart.get(unit)?.has(other) && !apart.get(other)?.has(unit),
+          )
+          .map((other) => ({
+            id: nameOf(unit),
+            advice: `It starts after ${nameOf(other)}, but may run on another node. If it uses the files of that group, move it there.`,
+          })),
+      );
   }
 
   /** In an opt-in cluster, a resource without a location runs nowhere. An empty `only` cannot say that. */

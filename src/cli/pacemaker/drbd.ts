@@ -35,6 +35,9 @@ export function drbdVolumeOf(path: string): Volume | null {
 const PLAIN_DISK =
   /^\/dev\/([shv]d[a-z]|xvd|nvme|disk\/by-path\/|disk\/by-id\/(?!dm-name|lvm)|mapper\/(mpath|3[0-9a-f]{16}))/;
 
+/** `resource` is that of DRBD, if the user's device names it. */
+type MirrorUse = { readonly mirror: WrittenResource; readonly resource: string | undefined };
+
 /** The mirrors of one failover group. */
 export class Mirrors {
   readonly #group: string;
@@ -42,6 +45,7 @@ export class Mirrors {
   readonly #unit: readonly Primitive[];
   readonly #drbds: readonly Primitive[];
   readonly #made = new Map<string, WrittenResource>();
+  #used: ReadonlyMap<string | undefined, readonly MirrorUse[]> | undefined;
 
   constructor(group: string, unit: readonly Primitive[], nodes: LegNodes) {
     this.#group = group;
@@ -72,26 +76,35 @@ export class Mirrors {
   /** The path of the mirror on its owner, if `device` is one of DRBD. */
   pathFor(device: string): { readonly mirror: WrittenResource; readonly path: string } | null {
     const mirror = drbdVolumeOf(device) && this.forDevice(device);
-    return mirror && { mirror, path: `/dev/mapper/${ownMapName(this.#group, mirror.name)}` };
+    return mirror && { mirror, path: this.pathOf(mirror) };
+  }
+
+  pathOf({ name }: WrittenResource): string {
+    return `/dev/mapper/${ownMapName(this.#group, name)}`;
   }
 
   /**
    * The mirrors that stand for a DRBD primitive; at least one. A device such as /dev/drbd0 does not name its resource,
    * so those devices are dealt out in the order of the file. The names of such mirrors are those of the devices.
    */
-  forDrbd(drbd: Primitive): readonly WrittenResource[] {
-    const used = Map.groupBy(this.#used(), ({ resource }) => resource);
+  forDrbd(drbd: Primitive): {
+    readonly mirrors: readonly WrittenResource[];
+    readonly isUsed: boolean;
+  } {
+    this.#used ??= Map.groupBy(this.#findUses(), ({ resource }) => resource);
+    const used = this.#used;
     const mirrorsOf = (key: string | undefined) => [
       ...new Set(used.get(key)?.map(({ mirror }) => mirror)),
     ];
     const resource = resourceOf(drbd);
-    if (used.has(resource)) return mirrorsOf(resource);
+    if (used.has(resource)) return { mirrors: mirrorsOf(resource), isUsed: true };
     const others = this.#drbds.filter((other) => !used.has(resourceOf(other)));
     const dealt = mirrorsOf(undefined)[others.indexOf(drbd)];
-    return [dealt ?? this.#mirror(resource, `the DRBD resource ${resource}`)];
+    const mirror = dealt ?? this.#mirror(resource, `the DRBD resource ${resource}`);
+    return { mirrors: [mirror], isUsed: dealt !== undefined };
   }
 
-  #used() {
+  #findUses(): readonly MirrorUse[] {
     return this.#unit.flatMap((primitive) => {
       const { device, volgrpname, vgname = volgrpname } = primitive.parameters;
       const type = typeOf(primitive);

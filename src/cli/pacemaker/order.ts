@@ -43,6 +43,38 @@ export function ordered(
   });
 }
 
+/**
+ * Two of Holdfast's types prescribe the place of the addresses, whatever Pacemaker's order was. A `postgresql` listens on
+ * them, so they come first. An NFS client must find its export as soon as the address answers, so they come last.
+ */
+export function withAddressesInPlace(
+  resources: readonly WrittenResource[],
+): readonly WrittenResource[] {
+  const namesOf = (type: string) =>
+    resources.filter((each) => each.type === type).map(({ name }) => name);
+  const [addresses, servers, exports] = [
+    namesOf('floating-ip'),
+    namesOf('nfs-server'),
+    namesOf('nfs-export'),
+  ];
+  const hasDatabase = namesOf('postgresql').length > 0;
+  if (!hasDatabase && (servers.length === 0 || exports.length === 0)) return resources;
+  return resources.map((resource) => {
+    const { type, needs = [] } = resource;
+    if (type === 'floating-ip')
+      return { ...resource, needs: hasDatabase ? [] : [...needs, ...exports] };
+    if (hasDatabase || (type !== 'nfs-server' && type !== 'nfs-export')) return resource;
+    const kept = needs.filter((name) => !addresses.includes(name));
+    return {
+      ...resource,
+      needs:
+        type === 'nfs-export'
+          ? [...kept, ...servers]
+          : kept.filter((name) => !exports.includes(name)),
+    };
+  });
+}
+
 function mustFollow(first: WrittenResource, other: WrittenResource): boolean {
   if (first['disk'] === other.name || first.needs?.includes(other.name)) return true;
   if (Array.isArray(first['disks']) && first['disks'].includes(other.name)) return true;

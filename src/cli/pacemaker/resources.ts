@@ -25,6 +25,8 @@ export type Translation = {
   readonly dropped: readonly string[];
   /** The operations whose timeout and interval it keeps. Holdfast's own types keep none. */
   readonly timed: readonly Values[];
+  /** What the operator must know about it. */
+  readonly remark?: string | undefined;
 };
 
 /** What the primitives of one failover group share. */
@@ -104,7 +106,9 @@ function translateAgent(primitive: Primitive, around: Surroundings): Translation
     'check-level': Number(monitor?.['OCF_CHECK_LEVEL']) || undefined,
   };
   const beneath = devices.map(({ mirror }) => mirror);
-  return { ...translation({ name, type: 'ocf', ...ocf, ...timeouts }, {}, beneath), timed };
+  const paths = devices.map(({ path }) => path).join(', ');
+  const remark = paths ? `Its parameters name ${paths} in place of DRBD's device.` : undefined;
+  return { ...translation({ name, type: 'ocf', ...ocf, ...timeouts }, {}, beneath), timed, remark };
 }
 
 /** The crm shell prints stars in place of a password. */
@@ -117,8 +121,12 @@ function replicatedType(primitive: Primitive, around: Surroundings): Translation
   }
   if (!isDrbd(primitive)) return null;
   const { drbd_resource: _, ...rest } = primitive.parameters;
-  const mirrors = around.mirrors.forDrbd(primitive);
-  return translation(assertDefined(mirrors.at(-1), 'a mirror'), rest, mirrors.slice(0, -1));
+  const { mirrors, isUsed } = around.mirrors.forDrbd(primitive);
+  const last = assertDefined(mirrors.at(-1), 'a mirror');
+  const remark = isUsed
+    ? undefined
+    : `No resource names its device. Point the programs that use it at ${around.mirrors.pathOf(last)}, and add a mirror for each further volume.`;
+  return { ...translation(last, rest, mirrors.slice(0, -1)), remark };
 }
 
 function translation(
@@ -168,7 +176,7 @@ function ownType(type = '', primitive: Primitive, around: Surroundings): Transla
         disk: stack.at(-1)?.name,
         volume,
         directory,
-        fstype: fstype || undefined,
+        fstype: /^(|none|auto)$/.test(fstype) ? undefined : fstype,
         options: options?.split(','),
       };
       return translation({ name, type: 'filesystem', ...parameters }, rest, stack);

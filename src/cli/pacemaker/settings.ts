@@ -110,6 +110,7 @@ export function notesFor(
     meta['remote-node'] && 'Holdfast runs no resources inside a guest. Let the guest start them.',
     operations.some((op) => /^(?!restart)./.test(op['on-fail'] ?? '')) &&
       'Instead of `on-fail`, use `restarts` and `failovers`.',
+    translation?.remark,
     left.length > 0 && notCarried(left),
     ...remarksOnDurations(primitive, translation),
     dropped.length > 0 && `A ${type} does not take ${dropped.join(', ')}.`,

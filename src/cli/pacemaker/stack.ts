@@ -21,8 +21,10 @@ export function logicalVolumeOf(
 }
 
 /** Whether these parameters of a `Filesystem` mount a device, as opposed to a share or another directory. */
-export const isBlockMount = ({ fstype = '' }: Values): boolean =>
-  !/^(nfs4?|cifs|smbfs|glusterfs|ceph|tmpfs|none)$/.test(fstype);
+export function isBlockMount({ device = '', fstype = '' }: Values): boolean {
+  if (/^(\/dev\/|(PART)?(LABEL|UUID)=|-[LU])/.test(device)) return true;
+  return device === '' && !/^(nfs4?|cifs|smbfs|glusterfs|ceph|tmpfs|none)$/.test(fstype);
+}
 
 /** The resources that a device name stands for, the lowest first. */
 export function stackOf(

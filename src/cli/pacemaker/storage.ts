@@ -126,9 +126,14 @@ class Search {
   }
 }
 
+const ANY_DRBD = 'drbd';
+
 /** A parameter names a path on a mount, a logical volume of a volume group, or a volume of a DRBD resource. */
 function usesByPath(blocks: readonly Block[]): readonly Use[] {
   const offers = Map.groupBy(blocks.flat(), offerOf);
+  // A device such as /dev/drbd0 does not name its resource, which is clear only if the cluster has just one.
+  const drbds = blocks.flat().filter(isDrbd);
+  if (drbds.length === 1) offers.set(ANY_DRBD, drbds);
   return blocks.flatMap((block) => {
     const own = Map.groupBy(block, offerOf);
     return block.flatMap((user) =>
@@ -159,7 +164,8 @@ function pathsOf({ parameters }: Primitive): readonly string[] {
 /** The nearest comes first. */
 function offersAround(path: string): readonly string[] {
   const [volume, logical] = [drbdVolumeOf(path), logicalVolumeOf(path)];
-  if (volume?.resource !== undefined) return [`drbd ${volume.resource}`];
+  if (volume !== null)
+    return [volume.resource === undefined ? ANY_DRBD : `drbd ${volume.resource}`];
   if (logical !== null) return [`lvm ${logical.group}`];
   const around: string[] = [];
   for (let at = posix.resolve(path); at !== '/'; at = posix.dirname(at)) around.push(at);

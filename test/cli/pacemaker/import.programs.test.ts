@@ -1,5 +1,5 @@
 /** The files beside this test describe one cluster. crmsh 4.4 and crm_simulate 2.1 printed them. */
-import { readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -80,6 +80,35 @@ describe('a shop with a database and a web server', () => {
     const second = await holdfast(['group', 'import', '-', '-o', file], {}, 'node a');
     expect(second.stderr).toContain('IMPORT_NOT_WRITTEN');
     expect(readFileSync(file, 'utf8')).toBe(shop.text);
+  });
+});
+
+describe('the command refuses', () => {
+  const crm = 'primitive p Dummy params state=/srv/Größe';
+  async function refusalOf(write: (file: string) => void): Promise<string> {
+    const directory = scratch('holdfast-import-');
+    const [input, output] = [join(directory, 'cib'), join(directory, 'groups.yaml')];
+    write(input);
+    const { stderr } = await holdfast(['group', 'import', input, '-o', output]);
+    expect(existsSync(output)).toBe(false);
+    return stderr.replace(/\s+/g, ' ');
+  }
+
+  test.each([
+    ['Latin-1', Buffer.from(crm, 'latin1')],
+    ['UTF-16', Buffer.from(`\ufeff${crm}`, 'utf16le')],
+  ])('%s, and names the encoding that it needs', async (_, bytes) => {
+    expect(await refusalOf((file) => writeFileSync(file, bytes))).toMatch(
+      /cib is not encoded in UTF-8/,
+    );
+  });
+
+  test('a file past its limit, and names the limit', async () => {
+    const write = (file: string) => {
+      writeFileSync(file, crm);
+      truncateSync(file, (64 << 20) + 1);
+    };
+    expect(await refusalOf(write)).toMatch(/configuration is 64 MiB/);
   });
 });
 
