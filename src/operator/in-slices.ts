@@ -1,7 +1,7 @@
 /** Cuts work on many groups into slices, between which the daemon sends its heartbeats and renews its leases. */
 
-/** The costliest step, reading a group from its written form, takes about a millisecond. */
-const SLICE = 16;
+/** The costliest step tries one change against a thousand groups, and takes a few milliseconds. */
+export const SLICE = 8;
 
 /** Like `items.map(work)`. `pause` must let the event loop turn. */
 export async function mapInSlices<Item, Result>(

@@ -3,8 +3,8 @@ import { expect, it, vi } from 'vitest';
 import type { Command } from '../../src/cluster/command.ts';
 import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
 import type { Runtime } from '../../src/daemon/runtime.ts';
+import { SLICE } from '../../src/operator/in-slices.ts';
 import { createOperatorView, type OperatorViewOptions } from '../../src/operator/operator-view.ts';
-import { TRIED_AT_ONCE } from '../../src/operator/orders/impossible-changes.ts';
 import { definition, serving } from '../cluster/a-cluster.ts';
 import { aNode } from '../daemon/a-node.ts';
 
@@ -14,12 +14,12 @@ it('a difference of many groups is worked out in turns, and the last of them can
   const driver = aNode({ replica: { state: serving } });
   const runtime = { driver, world: { clock: { after } }, submit: command } as unknown as Runtime;
   const view = createOperatorView(runtime, {} as OperatorViewOptions);
-  const groups = Array.from({ length: 4 * TRIED_AT_ONCE }, (_, i) => definition(`g${i}`));
+  const groups = Array.from({ length: 4 * SLICE }, (_, i) => definition(`g${i}`));
   const wanted = { gone: [], capacities: {}, prune: false, yes: false };
   const { data } = await view.apply({ ...wanted, groups, dryRun: true }, 'ada');
   expect(data.changes).toHaveLength(groups.length);
-  // Three pauses while the changes are tried, and seven while the revisions are computed.
-  expect(after).toHaveBeenCalledTimes(10);
+  // Three pauses while the changes are tried, and three while the revisions are computed.
+  expect(after).toHaveBeenCalledTimes(6);
 
   // A group cannot start after itself.
   const bad = { ...definition('bad'), policy: { ...DEFAULT_POLICY, after: ['bad'] } };

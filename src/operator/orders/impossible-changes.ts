@@ -6,11 +6,9 @@ import { type Change, tryChanges } from '../../cluster/wanted/wanted.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { type OperatorContext, stateOf } from '../context.ts';
+import { mapInSlices } from '../in-slices.ts';
 import { disks } from '../status/questions.ts';
 import { refusal } from './order.ts';
-
-/** Each change is checked against all groups. Heartbeats get their turn after this many. */
-export const TRIED_AT_ONCE = 32;
 
 /** Tries all changes on a copy of the state that they were planned on, so that a bad one stops the whole request. */
 export async function refuseImpossible(
@@ -19,12 +17,12 @@ export async function refuseImpossible(
   changes: readonly Change[],
 ): Promise<void> {
   let state = before;
-  for (let at = 0; at < changes.length; at += TRIED_AT_ONCE) {
-    if (at > 0) await runtime.world.clock.after(0);
-    const tried = tryChanges(state, changes.slice(at, at + TRIED_AT_ONCE));
+  const tryOut = (change: Change): void => {
+    const tried = tryChanges(state, [change]);
     if (tried.refused !== null) throw refusal(tried.refused, { name: tried.refused.name });
     state = tried.state;
-  }
+  };
+  await mapInSlices(changes, tryOut, () => runtime.world.clock.after(0));
 }
 
 /** It asks all nodes, because this one need not see the disk. @throws HoldfastError DISK_SECOND_IDENTITY */
