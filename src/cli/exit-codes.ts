@@ -49,6 +49,8 @@ const CODES: Partial<Readonly<Record<ProblemCode, ExitCode>>> = {
   IMPORT_UNREADABLE: EXIT.configuration,
   NOT_UTF8: EXIT.configuration,
   CONFIG_SYNTAX: EXIT.configuration,
+  CONFIG_CHARACTER: EXIT.configuration,
+  CONFIG_TOO_LARGE: EXIT.configuration,
   CONFIG_UNKNOWN_KEY: EXIT.configuration,
   CONFIG_INVALID: EXIT.configuration,
   DURATION_WITHOUT_UNIT: EXIT.configuration,

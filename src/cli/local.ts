@@ -10,15 +10,15 @@ export async function checkFile(
   file: string,
   { node }: { readonly node?: string },
 ): Promise<ExitCode> {
-  const { checkConfig, hasGroupsOnly } = await import('../config/load.ts');
-  const { checkGroupsFile } = await import('../config/groups-file.ts');
+  const { checkNodeFile, hasGroupsOnly } = await import('../config/load.ts');
+  const { checkGroups } = await import('../config/groups-file.ts');
   const { readConfigText, Source } = await import('../config/source.ts');
-  const text = await readConfigText(file);
+  const source = new Source(file, await readConfigText(file));
   const { overridesOf } = await import('../config/environment.ts');
   const overrides = overridesOf(process.env, { node, anyNode: true });
-  const { config, wanted, faults } = hasGroupsOnly(new Source(file, text).value)
-    ? { config: null, ...checkGroupsFile(file, text, null) }
-    : { wanted: null, ...checkConfig(file, text, overrides) };
+  const { config, wanted, faults } = hasGroupsOnly(source.value)
+    ? { config: null, ...checkGroups(source, null) }
+    : { wanted: null, ...checkNodeFile(source, overrides) };
   const errors = faults.filter((fault) => fault.severity === 'error').length;
   const warnings = faults.length - errors;
   if (context.json) context.printJson({ ok: errors === 0, errors, warnings, faults });

@@ -10,14 +10,16 @@ import type { Timeouts } from '../cluster/timing.ts';
 import type { Revisions } from '../cluster/wanted/revisions.ts';
 import type { WantedSettings } from '../cluster/wanted/settings.ts';
 import type { NodeId } from '../lib/ids.ts';
+import { LIMITS } from '../lib/limits.ts';
 import { endpoint, isUnspecific, name, parseEndpoint } from '../resources/values.ts';
 import { checkClaims } from './claims.ts';
-import { checkGroupCount, readGroups } from './groups.ts';
+import { readGroups } from './groups.ts';
 import { checkNode, type Nodes } from './members.ts';
 import { revisionsIn } from './revisions.ts';
 import { fileSchema } from './schema.ts';
 import { readPart, valueAt } from './shape.ts';
-import { checkText, type Source } from './source.ts';
+import { bytesOf, exceedsApply } from './size.ts';
+import { checkSource, Source } from './source.ts';
 import { readTimeouts } from './timeouts.ts';
 import { Uses } from './uses.ts';
 import { readVolumes } from './volumes.ts';
@@ -46,11 +48,17 @@ export const groupsFileSchema = z.strictObject({
   revisions: z.record(name, revisionSchema).optional(),
 });
 
-/** `nodes` and `timeouts` are the current ones. `wanted` is null if the file has an error. */
+/** As `checkGroups`, for a text that was read from `file`. */
 export function checkGroupsFile(file: string, text: string, nodes: Nodes, timeouts?: Timeouts) {
-  const { value: wanted, faults } = checkText(file, text, (source) =>
-    read(source, nodes, timeouts),
-  );
+  return checkGroups(new Source(file, text), nodes, timeouts);
+}
+
+/** `nodes` and `timeouts` are the current ones. `wanted` is null if the file has an error. */
+export function checkGroups(source: Source, nodes: Nodes, timeouts?: Timeouts) {
+  const { value: wanted, faults } = checkSource(source, () => {
+    const all = read(source, nodes, timeouts);
+    return all && exceedsApply(source, [], LIMITS.applyBytes, bytesOf(all)) ? null : all;
+  });
   return { wanted, faults };
 }
 
@@ -62,6 +70,8 @@ function read(source: Source, nodes: Nodes, current?: Timeouts): WantedGroups | 
   }
   const part = readPart(source, [], source.value ?? {}, groupsFileSchema);
   if (part === null) return null;
+  for (const key of ['volumes', 'interconnects'] as const)
+    if (exceedsApply(source, [key], LIMITS[key], part[key]?.length ?? 0)) return null;
   const uses = new Uses(source);
   const groups = readGroups(source, uses, part.groups, nodes);
   const volumes = readVolumes(source, uses, nodes);
@@ -89,7 +99,6 @@ function read(source: Source, nodes: Nodes, current?: Timeouts): WantedGroups | 
     }
   }
   const settings = { timeouts: readTimeouts(source, current), interconnects, addresses };
-  checkGroupCount(source, groups.length);
   const revisions = revisionsIn(source.value, part.revisions);
   return {
     groups,

@@ -9,10 +9,8 @@ import {
   type ResourceDefinition,
 } from '../cluster/definition.ts';
 import { faultOfGroupCycle, withNeeds } from '../cluster/dependencies.ts';
-import { excessOfGroups } from '../cluster/group-limit.ts';
 import { allowsNode, DEFAULT_POLICY, policyOf } from '../cluster/policy.ts';
 import { isPowerFence } from '../cluster/power-duty.ts';
-import { PROBLEMS } from '../lib/problems.ts';
 import { classOf } from '../resources/manifests.ts';
 import { nodesWithoutDevice } from '../resources/storage/power-fence/manifest.ts';
 import type { Fault, Path } from './fault.ts';
@@ -33,6 +31,7 @@ import {
 import { groupSchema } from './schema.ts';
 import { fitServices } from './service-place.ts';
 import { isMap, listAt, pick, readPart, valueAt } from './shape.ts';
+import { bytesOf, hasTooManyGroups, isTooLarge } from './size.ts';
 import type { Source } from './source.ts';
 import { checkStack } from './stack.ts';
 import { Uses } from './uses.ts';
@@ -48,6 +47,7 @@ export function readGroups(
   nodes: Nodes,
   newRules: Fault['severity'] = 'error',
 ): readonly GroupDefinition[] {
+  if (hasTooManyGroups(source, raw.length)) return [];
   const groups = raw.flatMap((each, index): readonly GroupDefinition[] => {
     const path = ['groups', index];
     const { name } = glance(each);
@@ -61,6 +61,7 @@ export function readGroups(
       nodes,
       owners,
     });
+    if (resources === null) return [];
     checkStack(source, name ?? '', resources);
     checkOptional(source, resources, newRules);
     if (read === null) return [];
@@ -71,6 +72,7 @@ export function readGroups(
       source.warn(path, detail, 'add a `power-fence`, or accept it');
     }
     const definition = policy === null ? group : { ...group, policy };
+    if (isTooLarge(source, path, bytesOf(definition))) return [];
     checkNodes(source, path, definition, { nodes, owners });
     return [definition];
   });
@@ -96,21 +98,13 @@ function withoutResourceKeys(source: Source, path: Path, group: unknown): unknow
 function hasModule(source: Source, path: Path, group: unknown): boolean {
   const at = listAt(group, 'resources').findIndex((raw) => glance(raw).type === 'module');
   if (at < 0) return false;
-  const fault = [
+  source.breaksNewRule(
     'UNKNOWN_RESOURCE_TYPE',
     [...path, 'resources', at, 'type'],
     'the resource type `module` no longer exists, so this group cannot run',
     'rewrite the module as an OCF agent, and apply the group with `type: ocf`',
-  ] as const;
-  if (source.newRules === 'error') source.error(...fault);
-  else source.tolerate(...fault);
+  );
   return true;
-}
-
-export function checkGroupCount(source: Source, count: number): void {
-  const excess = excessOfGroups(count);
-  if (excess === null) return;
-  source.errorAtKey('TOO_MANY_GROUPS', ['groups'], excess, PROBLEMS.TOO_MANY_GROUPS.remedy);
 }
 
 /** Whether only the lease keeps two owners of the group apart. */
@@ -148,12 +142,13 @@ function checkNeighbours(
   raw: readonly unknown[],
   groups: readonly GroupDefinition[],
 ): void {
-  const names = new Set(raw.flatMap((each) => glance(each).name ?? []));
+  const written = raw.map((each) => glance(each).name);
+  const names = new Set(written);
   const cycle = faultOfGroupCycle(groups);
   if (cycle) source.error('CYCLIC_DEPENDENCY', ['groups'], cycle, 'remove one `with` or `after`');
   groups.forEach(({ group, policy }) => {
     if (policy === undefined) return;
-    const index = raw.findIndex((each) => glance(each).name === group);
+    const index = written.indexOf(group);
     for (const key of ['with', 'apart', 'after'] as const) {
       policy[key].forEach((other, at) => {
         const path = ['groups', index, key, at];
@@ -169,17 +164,19 @@ function checkNeighbours(
   });
 }
 
+/** Null as soon as the group is too large, because the work for each resource grows with those before it. */
 function readResources(
   source: Source,
   path: Path,
   raw: readonly unknown[],
   hosts: Hosts,
-): readonly PlacedResource[] {
+): readonly PlacedResource[] | null {
   const own = new Uses(source);
   const written = raw.map(glance);
   const resources: PlacedResource[] = [];
   const mark = source.faults.length;
-  raw.forEach((each, index) => {
+  let bytes = 0;
+  for (const [index, each] of raw.entries()) {
     const at = [...path, 'resources', index];
     const { name } = glance(each);
     if (
@@ -194,9 +191,12 @@ function readResources(
         written: written.slice(0, index),
         read,
       });
-      if (resource !== null) resources.push(resource);
+      if (resource === null) continue;
+      resources.push(resource);
+      bytes += bytesOf(resource.definition);
+      if (isTooLarge(source, path, bytes)) return null;
     }
-  });
+  }
   checkDependencies(source, resources, written);
   const isSound = source.faults.length === mark;
   for (const { path: at, definition } of resources) {

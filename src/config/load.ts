@@ -14,12 +14,12 @@ import type { NodeId } from '../lib/ids.ts';
 import { access } from '../linux/files.ts';
 import { checkClaims } from './claims.ts';
 import { type Fault, faultsToError, type Path } from './fault.ts';
-import { checkGroupCount, readGroups } from './groups.ts';
+import { readGroups } from './groups.ts';
 import { checkNode, readInterconnects, readMembers } from './members.ts';
 import { isPerNode, PER_NODE } from './resources.ts';
 import * as schemas from './schema.ts';
 import { isMap, listAt, readPart, textAt, valueAt } from './shape.ts';
-import { checkText, readConfigText, type Source } from './source.ts';
+import { checkSource, readConfigText, Source } from './source.ts';
 import { readTimeouts } from './timeouts.ts';
 import type { LogConfig, NodeConfig } from './types.ts';
 import { Uses } from './uses.ts';
@@ -37,7 +37,8 @@ export type ConfigOverrides = {
 
 /**
  * Calls `warned` for each warning. On a node that has run before, conflicting claims, a wrong `critical: false`, the
- * type `module` and a duration without a unit are only warnings. An older release may have accepted the file, and the
+ * type `module`, a duration without a unit, an invisible character, a number such as `010` and a group that is too
+ * large are only warnings. An older release may have accepted the file, and the
  * node must start after an upgrade.
  *
  * @throws {HoldfastError} with the code of the first error, and all errors in `context.faults`
@@ -71,8 +72,14 @@ export function checkConfig(
   overrides: ConfigOverrides = {},
   conflicts: Fault['severity'] = 'error',
 ) {
-  const read = (source: Source) => readFile(source, overrides, conflicts);
-  const { value: config, faults } = checkText(file, text, read, conflicts);
+  return checkNodeFile(new Source(file, text, conflicts), overrides);
+}
+
+/** As `checkConfig`, for a file that is already parsed. */
+export function checkNodeFile(source: Source, overrides: ConfigOverrides) {
+  const { value: config, faults } = checkSource(source, () =>
+    readFile(source, overrides, source.newRules),
+  );
   return { config, faults };
 }
 
@@ -136,7 +143,6 @@ function readFile(
   checkClaims(source, { members, groups, volumes }, conflicts);
   const timeouts = readTimeouts(source) ?? DEFAULT_TIMEOUTS;
   if (file === null || node === undefined) return null;
-  checkGroupCount(source, groups.length);
   const socketPath = overrides.socketPath ?? file.socket;
   checkSocketPath(source, socketPath);
   return {

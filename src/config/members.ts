@@ -6,7 +6,7 @@ import type { Interconnect, NodeId } from '../lib/ids.ts';
 import { isLoopback, isUnspecific, parseEndpoint } from '../resources/values.ts';
 import type { Path } from './fault.ts';
 import { fileSchema, memberSchema } from './schema.ts';
-import { choice, listAt, readPart, valueAt } from './shape.ts';
+import { choice, listAt, readPart, textAt, valueAt } from './shape.ts';
 import type { Source } from './source.ts';
 import type { Uses } from './uses.ts';
 
@@ -16,8 +16,9 @@ export type Nodes = readonly NodeId[] | null;
 /** Returns null if the list has a fault, so that the fault is not reported again for each member. */
 export function readInterconnects(source: Source, uses: Uses): readonly Interconnect[] | null {
   const path = ['interconnects'];
+  const given = valueAt(source.value, 'interconnects');
   const names = fileSchema.shape.interconnects.safeParse(
-    valueAt(source.value, 'interconnects'),
+    Array.isArray(given) ? given.map((_, at) => textAt(given, at)) : given,
   ).data;
   if (!names?.every((name, at) => uses.use('DUPLICATE_NAME', 'interconnect', name, [...path, at])))
     return null;

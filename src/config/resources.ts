@@ -130,7 +130,11 @@ function withReferences(source: Source, path: Path, given: Raw, type: Form, earl
   const filled = { ...given };
   const isSound = earlier.read.length === earlier.written.length;
   for (const [key, allowed] of Object.entries(type.refersTo ?? {})) {
-    if (key in given || (key === 'on' && ('device' in given || given['routed'] === true))) continue;
+    if (
+      key in given ||
+      (key === 'on' && ('device' in given || textAt(given, 'routed')?.toLowerCase() === 'true'))
+    )
+      continue;
     const used = key === 'disks' ? earlier.read.flatMap(referencesOf) : [];
     const names = earlier.written
       .filter((resource) => [allowed].flat().includes(resource.type ?? ''))

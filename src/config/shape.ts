@@ -9,11 +9,14 @@ import { isProblemCode } from '../lib/error.ts';
 import { nearest } from '../lib/nearest.ts';
 import type { ProblemCode } from '../lib/problems.ts';
 import type { Path } from './fault.ts';
+import { otherReadings, type Reading } from './readings.ts';
+import { meaningOf } from './scalars.ts';
 import type { Source } from './source.ts';
 import { causeAndRemedy, expectation } from './wording.ts';
 
 /** Such a key only holds anchors or notes, as in a Compose file. */
 export const EXTENSION = /^x-/;
+const isExtension = (key: string): boolean => EXTENSION.test(key);
 
 /** Returns the parsed value, or reports faults to `source` and returns null. */
 export function readPart<S extends z.ZodType>(
@@ -22,12 +25,38 @@ export function readPart<S extends z.ZodType>(
   raw: unknown,
   schema: S,
 ): z.output<S> | null {
-  const given = isMap(raw) ? pick(raw, (key) => !EXTENSION.test(key)) : raw;
-  const result = schema.safeParse(given, { error: expectation });
-  if (result.success) return result.data;
-  const { issues } = result.error;
-  const completed = withOldUnits(source, path, raw, issues);
-  if (completed !== raw) return readPart(source, path, completed, schema);
+  const mark = source.faults.length;
+  let given =
+    isMap(raw) && Object.keys(raw).some(isExtension) ? pick(raw, (key) => !isExtension(key)) : raw;
+  let result = schema.safeParse(given);
+  for (const reread of [otherReadings, oldUnits]) {
+    if (result.success) break;
+    const readings = reread(source, path, result.error.issues, (inner) =>
+      inner.reduce(valueAt, given),
+    );
+    if (readings.length === 0) continue;
+    given = withReadings(given, readings);
+    result = schema.safeParse(given);
+  }
+  if (result.success) return source.faults.length === mark ? result.data : null;
+  // Our own wording makes each parse slower, so only a part with a mistake gets it.
+  reportIssues(
+    source,
+    path,
+    raw,
+    schema,
+    schema.safeParse(given, { error: expectation }).error?.issues ?? [],
+  );
+  return null;
+}
+
+function reportIssues(
+  source: Source,
+  path: Path,
+  raw: unknown,
+  schema: z.ZodType,
+  issues: readonly z.core.$ZodIssue[],
+): void {
   const hasUnknownKey = issues.some(({ code }) => code === 'unrecognized_keys');
   for (const issue of issues) {
     const inner = issue.path.filter((part) => typeof part !== 'symbol');
@@ -45,27 +74,27 @@ export function readPart<S extends z.ZodType>(
     const [detail = '', remedy] = causeAndRemedy(issue.message, at, isMissing);
     source.error(problemOf(issue), at, detail, remedy);
   }
-  return null;
 }
 
 /** In a file that a daemon has run with, a duration without a unit keeps its meaning: milliseconds. */
-function withOldUnits(
+function oldUnits(
   source: Source,
   path: Path,
-  raw: unknown,
   issues: readonly z.core.$ZodIssue[],
-): unknown {
-  if (source.newRules === 'error') return raw;
-  return issues.reduce((part, issue) => {
-    if (problemOf(issue) !== 'DURATION_WITHOUT_UNIT') return part;
+  givenAt: (inner: Path) => unknown,
+): readonly Reading[] {
+  if (source.newRules === 'error') return [];
+  return issues.flatMap((issue): readonly Reading[] => {
+    if (problemOf(issue) !== 'DURATION_WITHOUT_UNIT') return [];
     const inner = issue.path.filter((key) => typeof key !== 'symbol');
-    const ms = inner.reduce(valueAt, part);
-    if (typeof ms !== 'number') return part;
+    const given = givenAt(inner);
+    const ms = typeof given === 'string' ? meaningOf(given)?.value : given;
+    if (typeof ms !== 'number') return [];
     const detail = `the duration ${ms} has no unit, and counts as ${ms} ms`;
     const remedy = `write ${writtenDuration(ms)} to keep that value, or ${ms}s if you meant seconds`;
     source.tolerate('DURATION_WITHOUT_UNIT', [...path, ...inner], detail, remedy);
-    return withValueAt(part, inner, `${ms}ms`);
-  }, raw);
+    return [[inner, `${ms}ms`]];
+  });
 }
 
 function problemOf(issue: z.core.$ZodIssue): ProblemCode {
@@ -74,10 +103,13 @@ function problemOf(issue: z.core.$ZodIssue): ProblemCode {
 }
 
 /** Makes a copy, because an alias may share `raw` with other parts of the file. */
-function withValueAt(raw: unknown, [key, ...rest]: Path, value: unknown): unknown {
-  if (key === undefined) return value;
-  const inner = withValueAt(valueAt(raw, key), rest, value);
-  return Array.isArray(raw) ? raw.with(Number(key), inner) : { ...(raw as Raw), [key]: inner };
+function withReadings(raw: unknown, readings: readonly Reading[], depth = 0): unknown {
+  const whole = readings.find(([inner]) => inner.length === depth);
+  if (whole !== undefined) return whole[1];
+  const copy = Array.isArray(raw) ? [...raw] : { ...(raw as Raw) };
+  for (const [key = '', below] of Map.groupBy(readings, ([inner]) => inner[depth]))
+    Reflect.set(copy, key, withReadings(valueAt(raw, key), below, depth + 1));
+  return copy;
 }
 
 /** The keys that `schema` allows at `path`. */
@@ -119,7 +151,8 @@ export function listAt(raw: unknown, key: string): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
-export function textAt(raw: unknown, key: string): string | null {
+/** A name may look like a number. */
+export function textAt(raw: unknown, key: string | number): string | null {
   const value = valueAt(raw, key);
-  return typeof value === 'string' ? value : null;
+  return typeof value === 'object' || value === undefined ? null : String(value);
 }

@@ -1,59 +1,61 @@
 /**
- * Parses a YAML file and remembers the position of each value, so that a fault can say `cluster.yaml:31:18`.
- *
- * It accepts the YAML 1.2 core schema, in which `no` is a string, and `<<`. It refuses duplicate keys, unknown tags
- * and too many aliases. It does not know what the values mean.
+ * Holds a parsed YAML file and its faults. It knows the position of each value, so that a fault can say
+ * `cluster.yaml:31:18`. It does not know what the values mean.
  */
 import { readFile, stat } from 'node:fs/promises';
-import { type Document, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument } from 'yaml';
 import { HoldfastError, messageOf } from '../lib/error.ts';
+import { excessOf, LIMITS, limitText } from '../lib/limits.ts';
 import { PROBLEMS, type ProblemCode } from '../lib/problems.ts';
+import { textOf } from '../lib/text.ts';
+import { invisibleCauseOf, oddCharactersIn } from './characters.ts';
 import { type Fault, type Path, pathText } from './fault.ts';
-import { subjectAt, syntaxFault } from './wording.ts';
-
-/** A configuration has a few kilobytes. A much larger file was named by mistake. */
-const MAX_FILE_BYTES = 1 << 20;
-/** A thousand groups may share one anchor. */
-const MAX_ALIASES = 1_024;
-/** The parser compares each key of a map with all keys before it. This allows one map of about 3000 keys. */
-const MAX_KEY_COMPARISONS = 5_000_000;
+import { explained, subjectBefore } from './syntax.ts';
+import { subjectAt } from './wording.ts';
+import { countBelow, type ParserError } from './yaml-events.ts';
+import { childOf, type SyntaxMistake, treeOf, written, type YamlNode } from './yaml-tree.ts';
 
 type Message = { detail: string; remedy?: string | undefined; subject?: string };
 
-/** Reads the text of the file. @throws {HoldfastError} CONFIG_NOT_FOUND, CONFIG_SYNTAX */
+/** Reads the text of the file. @throws {HoldfastError} CONFIG_NOT_FOUND, CONFIG_TOO_LARGE, NOT_UTF8, CONFIG_SYNTAX */
 export async function readConfigText(file: string): Promise<string> {
-  let text: string;
-  try {
-    const found = await stat(file);
-    if (!found.isFile()) throw new Error('it is not a regular file');
-    if (found.size > MAX_FILE_BYTES) throw new Error(`it is larger than ${MAX_FILE_BYTES} bytes`);
-    text = await readFile(file, 'utf8');
-  } catch (cause) {
-    throw new HoldfastError(
-      'CONFIG_NOT_FOUND',
-      { place: file, detail: messageOf(cause) },
-      { cause },
-    );
-  }
-  if (text.includes('\u0000')) {
-    throw new HoldfastError('CONFIG_SYNTAX', { place: file, detail: 'it is not a text file' });
+  const unreadable = (cause: unknown): never => {
+    const context = { place: file, detail: messageOf(cause) };
+    throw new HoldfastError('CONFIG_NOT_FOUND', context, { cause });
+  };
+  const found = await stat(file).catch(unreadable);
+  if (!found.isFile()) unreadable('it is not a regular file');
+  const excess = excessOf(LIMITS.fileBytes, found.size);
+  if (excess !== null)
+    throw new HoldfastError('CONFIG_TOO_LARGE', { place: file, detail: `it has ${excess}` });
+  const text = textOf(await readFile(file).catch(unreadable), file);
+  if (/\0.?\0/s.test(text)) {
+    const detail = 'it has many zero bytes, so it is no text, or it is UTF-16 and not UTF-8';
+    throw new HoldfastError('CONFIG_SYNTAX', { place: file, detail });
   }
   return text;
 }
 
-/**
- * Parses the text and lets `read` interpret it. Faults come in file order. After an error, `value` is null and the
- * warnings are left out, because the error may have caused them.
- * `newRules`: the severity of a mistake that an older release has accepted.
- */
+/** As `checkSource`. `newRules`: the severity of a mistake that an older release has accepted. */
 export function checkText<T>(
   file: string,
   text: string,
   read: (source: Source) => T | null,
   newRules: Fault['severity'] = 'error',
 ) {
-  const source = new Source(file, text, newRules);
-  const value = source.faults.length === 0 ? read(source) : null;
+  return checkSource(new Source(file, text, newRules), read);
+}
+
+/**
+ * Lets `read` interpret a new source. Faults come in file order. After an error, `value` is null and the warnings are
+ * left out, because the error may have caused them.
+ */
+export function checkSource<T>(source: Source, read: (source: Source) => T | null) {
+  let value: T | null = null;
+  try {
+    if (source.faults.length === 0) value = read(source);
+  } catch (error) {
+    if (!(error instanceof TooManyErrors)) throw error;
+  }
   const faults = [...source.faults, ...source.tolerated.values()].toSorted(
     (a, b) => a.line - b.line || a.column - b.column,
   );
@@ -61,44 +63,35 @@ export function checkText<T>(
   return errors.length > 0 ? { value: null, faults: errors } : { value, faults };
 }
 
+/** Ends the readers. It never leaves this file. */
+class TooManyErrors extends Error {}
+
 export class Source {
   readonly file: string;
-  /** The content as plain values. It is undefined if the file is not well-formed. */
+  /** The content as plain values, typed as `scalars.ts` explains. It is undefined if the file is not well-formed. */
   readonly value: unknown;
-  readonly #document: Document;
-  readonly #lines = new LineCounter();
   /** What was found so far, in the order in which it was found. */
   readonly faults: Fault[] = [];
-  /** By path. They stay out of `faults`, because the readers skip steps after a fault. */
+  /** By place. They stay out of `faults`, because the readers skip steps after a fault. */
   readonly tolerated = new Map<string, Fault>();
   readonly newRules: Fault['severity'];
+  readonly #text: string;
+  readonly #root: YamlNode | null = null;
+  #lineStarts: readonly number[] | undefined;
+  #errors = 0;
 
   constructor(file: string, text: string, newRules: Fault['severity'] = 'error') {
     this.file = file;
     this.newRules = newRules;
-    let comparisons = 0;
-    this.#document = parseDocument(text, {
-      lineCounter: this.#lines,
-      schema: 'core',
-      version: '1.2',
-      uniqueKeys: (a, b) =>
-        ++comparisons > MAX_KEY_COMPARISONS || (isScalar(a) && isScalar(b) && a.value === b.value),
-      merge: true,
-      stringKeys: true,
-      prettyErrors: false,
-    });
-    // The parser loses its way at the first error. Most later errors only follow from that one.
-    const first = this.#document.errors[0] ?? this.#document.warnings[0];
-    if (comparisons > MAX_KEY_COMPARISONS) {
-      const message = {
-        detail: 'it has thousands of keys in one map',
-        remedy: 'name the right file',
-      };
-      this.#report('CONFIG_SYNTAX', [], 0, { ...message, subject: '' });
-    } else if (first !== undefined) {
-      this.#report('CONFIG_SYNTAX', [], first.pos[0], syntaxFault(text, first));
+    this.#text = text.replace(/^\ufeff/, '');
+    const tree = treeOf(this.#text);
+    if (!tree.ok) {
+      this.#reportSyntax(tree.error);
+      return;
     }
-    this.value = this.faults.length === 0 ? this.#plain() : undefined;
+    this.#root = tree.value;
+    this.value = tree.value?.value ?? null;
+    if (tree.value !== null) this.#reportCharacters(tree.value);
   }
 
   /** Without `remedy`, the fault has the remedy of its code. */
@@ -112,22 +105,28 @@ export class Source {
 
   /** Warns of a mistake after which the file is read as if it had none. */
   tolerate(code: ProblemCode, path: Path, detail: string, remedy: string): void {
-    const fault = this.#fault(code, path, this.#offset(path), { detail, remedy });
-    this.tolerated.set(fault.path, { ...fault, severity: 'warning' });
+    this.#tolerate(this.#fault(code, path, this.#offset(path), { detail, remedy }));
+  }
+
+  /** Reports a mistake that an older release has accepted. Returns whether it counts as an error. */
+  breaksNewRule(code: ProblemCode, path: Path, detail: string, remedy: string): boolean {
+    if (this.newRules === 'error') this.error(code, path, detail, remedy);
+    else this.tolerate(code, path, detail, remedy);
+    return this.newRules === 'error';
   }
 
   /** As `error`, pointing to the key itself and not to its value. */
   errorAtKey(code: ProblemCode, path: Path, detail: string, remedy: string): void {
-    const key = path.at(-1);
-    const offset = key === undefined ? null : this.#keyOffset(path.slice(0, -1), key);
-    this.#report(code, path, offset ?? this.#offset(path), { detail, remedy });
+    const parent = this.#nodeAt(path.slice(0, -1));
+    const key = parent?.kind === 'map' ? parent.entries.get(String(path.at(-1)))?.key : undefined;
+    this.#report(code, path, key?.start ?? this.#offset(path), { detail, remedy });
   }
 
   /** `line 12 (group db)`, for messages that refer to another place. */
   lineOf(path: Path): string {
     const offset = this.#offset(path);
-    const line = offset === null ? pathText(path) : `line ${this.#lines.linePos(offset).line}`;
-    const subject = subjectAt(this.#document, path);
+    const line = offset === null ? pathText(path) : `line ${this.#placeOf(offset).line}`;
+    const subject = subjectAt(this.value, path);
     return subject === '' ? line : `${line} (${subject})`;
   }
 
@@ -140,54 +139,86 @@ export class Source {
 
   /** The path of the item of the list at `path` that equals `item`. */
   indexOf(path: Path, item: string): Path | null {
-    const list: unknown = this.#document.getIn(path);
-    const at = isSeq(list)
-      ? list.items.findIndex((node) => isScalar(node) && node.value === item)
-      : -1;
+    const list = this.#nodeAt(path);
+    const items = list?.kind === 'list' ? list.items : [];
+    const at = items.findIndex((node) => node.kind === 'scalar' && node.text === item);
     return at < 0 ? null : [...path, at];
   }
 
-  #plain(): unknown {
-    try {
-      return this.#document.toJS({ maxAliasCount: MAX_ALIASES });
-    } catch (error) {
-      // Unresolved or excessive aliases.
-      const remedy = 'write the value itself; if it begins with *, put it in quotes';
-      this.#report('CONFIG_SYNTAX', [], 0, { detail: messageOf(error), remedy });
-      return undefined;
+  /** The text of the single value at `path`. It is empty if the file has none there. */
+  spellingAt(path: Path): string {
+    const node = this.#nodeAt(path);
+    return node?.kind === 'scalar' ? node.text : '';
+  }
+
+  #reportSyntax(error: ParserError | SyntaxMistake): void {
+    const mistake = 'reason' in error ? explained(this.#text, error) : error;
+    const invisible = invisibleCauseOf(this.#text, error.offset);
+    const { offset, detail, remedy } = invisible ?? mistake;
+    const message = { detail, remedy, subject: subjectBefore(this.#text, offset) };
+    this.#report(invisible ? 'CONFIG_CHARACTER' : mistake.code, [], offset, message);
+  }
+
+  #reportCharacters(root: YamlNode): void {
+    for (const { path, offset, severity, ...message } of oddCharactersIn(this.#text, root)) {
+      const fault = this.#fault('CONFIG_CHARACTER', path, offset, message);
+      if (severity === 'warning' || this.newRules === 'warning') this.#tolerate(fault);
+      else if (this.faults.push(fault) === LIMITS.errors.most) return;
     }
   }
 
+  #tolerate(fault: Fault): void {
+    const place = `${fault.path} ${fault.line}:${fault.column}`;
+    this.tolerated.set(place, { ...fault, severity: 'warning' });
+  }
+
   #report(code: ProblemCode, path: Path, offset: number | null, message: Message): void {
-    this.faults.push(this.#fault(code, path, offset, message));
+    const fault = this.#fault(code, path, offset, message);
+    this.faults.push(fault);
+    if (fault.severity === 'error') this.#errors += 1;
+    if (this.#errors < LIMITS.errors.most) return;
+    this.note(this.faults.length - 1, `the check ends here: ${limitText(LIMITS.errors)}`);
+    throw new TooManyErrors();
   }
 
   #fault(code: ProblemCode, path: Path, offset: number | null, message: Message): Fault {
     const { detail, remedy = PROBLEMS[code].remedy } = message;
-    const subject = message.subject ?? subjectAt(this.#document, path);
+    const subject = message.subject ?? subjectAt(this.value, path);
     const severity = code === 'CONFIG_UNWISE' ? 'warning' : 'error';
-    const at = offset === null ? { line: 0, col: 0 } : this.#lines.linePos(offset);
-    const place = { file: this.file, line: at.line, column: at.col };
-    return { code, severity, ...place, path: pathText(path), subject, detail, remedy };
+    const { line, column } = offset === null ? { line: 0, column: 0 } : this.#placeOf(offset);
+    const { file } = this;
+    return { code, severity, file, line, column, path: pathText(path), subject, detail, remedy };
   }
 
-  /** The offset of the value. For a missing value, the offset of its nearest parent. */
+  #placeOf(offset: number): Pick<Fault, 'line' | 'column'> {
+    this.#lineStarts ??= lineStartsOf(this.#text);
+    const line = countBelow(this.#lineStarts, offset + 1);
+    return { line, column: offset - (this.#lineStarts[line - 1] ?? 0) + 1 };
+  }
+
+  /** The offset of the value. For a missing value, or one behind an alias, the offset of its nearest parent. */
   #offset(path: Path): number | null {
-    for (let length = path.length; length > 0; length -= 1) {
-      const node: unknown = this.#document.getIn(path.slice(0, length), true);
-      if (isNode(node) && node.range != null) return node.range[0];
-      const key = path[length - 1];
-      const offset = key === undefined ? null : this.#keyOffset(path.slice(0, length - 1), key);
-      if (offset !== null) return offset;
+    let node = this.#root;
+    for (const key of path) {
+      const child = node === null || node.kind === 'alias' ? undefined : childOf(node, key);
+      if (child === undefined) break;
+      node = child;
     }
-    return this.#document.contents?.range?.[0] ?? null;
+    return node?.start ?? null;
   }
 
-  #keyOffset(parent: Path, key: string | number): number | null {
-    const node: unknown =
-      parent.length === 0 ? this.#document.contents : this.#document.getIn(parent, true);
-    if (!isMap(node)) return null;
-    const pair = node.items.find((item) => isScalar(item.key) && item.key.value === String(key));
-    return isNode(pair?.key) ? (pair.key.range?.[0] ?? null) : null;
+  #nodeAt(path: Path) {
+    const node = path.reduce(
+      (parent, key) => parent && childOf(parent, key),
+      this.#root ?? undefined,
+    );
+    return node && written(node);
   }
+}
+
+function lineStartsOf(text: string): readonly number[] {
+  const starts = [0];
+  const lineEnd = /\r\n?|\n/g;
+  while (lineEnd.test(text)) starts.push(lineEnd.lastIndex);
+  return starts;
 }

@@ -9,6 +9,7 @@ import { checkNode, type Nodes } from './members.ts';
 import { actionTimeouts, glance, readParameters } from './resources.ts';
 import { volumeSchema } from './schema.ts';
 import { choice, listAt, readPart, textAt, valueAt } from './shape.ts';
+import { bytesOf, isTooLarge } from './size.ts';
 import type { Source } from './source.ts';
 import type { Uses } from './uses.ts';
 
@@ -26,7 +27,7 @@ export function readVolumes(
     const { name } = glance(raw);
     if (name !== null && !uses.use('DUPLICATE_NAME', 'name', name, [...path, 'name'])) return;
     const volume = readVolume(source, path, raw, nodes);
-    if (volume === null) return;
+    if (volume === null || isTooLarge(source, path, bytesOf(volume))) return;
     checkName(source, [...path, 'name'], volume.volume);
     checkInterconnect(source, [...path, 'interconnect'], volume, volumes[0] ?? volume);
     volumes.push(volume);

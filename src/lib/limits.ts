@@ -26,6 +26,8 @@ export const LIMITS = {
   expandedValues: { most: 500_000, unit: 'values', of: 'a YAML file with its aliases written out' },
   expandedBytes: { most: 16 * MIB, unit: 'bytes', of: 'a YAML file with its aliases written out' },
   nesting: { most: 64, unit: 'levels', of: 'the nesting of a YAML file' },
+  mapKeys: { most: 3_500, unit: 'keys', of: 'one map in a YAML file' },
+  errors: { most: 1_000, unit: 'errors', of: 'the report on one YAML file' },
   cibBytes: { most: 64 * MIB, unit: 'bytes', of: "Pacemaker's configuration" },
   cibNesting: { most: 64, unit: 'levels', of: "the nesting of Pacemaker's configuration" },
   requestBytes: { most: 16 * KIB, unit: 'bytes', of: 'the body of a request other than `apply`' },

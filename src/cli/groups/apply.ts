@@ -3,7 +3,7 @@
 import { editText } from '../../cluster/edit.ts';
 import { hasLegs, uncreatedMirrors } from '../../cluster/mirror.ts';
 import type { Revisions } from '../../cluster/wanted/revisions.ts';
-import { checkGroupsFile, type WantedGroups } from '../../config/groups-file.ts';
+import { checkGroups, type WantedGroups } from '../../config/groups-file.ts';
 import { valueAt } from '../../config/shape.ts';
 import { readConfigText, Source } from '../../config/source.ts';
 import { changedValues } from '../../config/written.ts';
@@ -76,12 +76,12 @@ async function withUncreatedMirrors(context: CommandContext, { groups }: WantedG
 }
 
 async function read(context: CommandContext, file: string): Promise<WantedGroups | null> {
-  const text = await readConfigText(file);
+  const source = new Source(file, await readConfigText(file));
   const { data } = await context.client.call('members', {});
   const nodes = data.map(({ node }) => node);
-  const namesTimeouts = valueAt(new Source(file, text).value, 'timeouts') !== undefined;
+  const namesTimeouts = valueAt(source.value, 'timeouts') !== undefined;
   const state = namesTimeouts ? await stateOf(context) : null;
-  const { wanted, faults } = checkGroupsFile(file, text, nodes, state?.timing?.wanted);
+  const { wanted, faults } = checkGroups(source, nodes, state?.timing?.wanted);
   if (context.json && wanted === null) context.printJson({ ok: false, faults });
   else if (!context.json) context.print(renderFaults(context.terminal, faults));
   return wanted;

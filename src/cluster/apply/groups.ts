@@ -4,6 +4,7 @@
  */
 
 import { isEqual } from '../../lib/equal.ts';
+import { excessOf, LIMITS } from '../../lib/limits.ts';
 import type { CommandOf } from '../command.ts';
 import { withDataOfDefinition } from '../data-past.ts';
 import type { GroupDefinition } from '../definition.ts';
@@ -11,7 +12,6 @@ import { faultOfGroupCycle, faultOfNeeds } from '../dependencies.ts';
 import { differenceOf, interrupts } from '../difference.ts';
 import { writersFor } from '../disk-past.ts';
 import { formerDefinitions, mayChangeInPlace, withoutEdit } from '../edit.ts';
-import { excessOfGroups } from '../group-limit.ts';
 import { GUARD_LEVEL, NEW_PROGRAM_LEVEL } from '../level.ts';
 import { isName, NAME_RULE } from '../name.ts';
 import { withAddedAddresses } from '../new-addresses.ts';
@@ -46,7 +46,7 @@ export const defineGroup: Rule<'define-group'> = (state, command) => {
   const before = groupOf(state, name);
   const overtaken = refuseOvertaken(name, before, command);
   if (overtaken !== null) return overtaken;
-  const excess = before === null ? excessOfGroups(groupCount(state) + 1) : null;
+  const excess = before === null ? excessOf(LIMITS.groups, groupCount(state) + 1) : null;
   if (excess !== null) return refuse('TOO_MANY_GROUPS', excess);
   const fault =
     faultOf(definition) ??

@@ -28,6 +28,14 @@ export const CONFIG = {
     cause: 'the configuration file is not well-formed YAML',
     remedy: 'correct the line named here; `holdfast config check FILE` checks it again',
   },
+  CONFIG_CHARACTER: {
+    cause: 'the configuration has an invisible character or a typographic quote',
+    remedy: 'type the place that is named here again, instead of pasting it',
+  },
+  CONFIG_TOO_LARGE: {
+    cause: 'the configuration file, or a group in it, exceeds a limit',
+    remedy: 'check that this is the right file, or split it; docs/limits.md lists the limits',
+  },
   CONFIG_UNKNOWN_KEY: {
     cause: 'the configuration has an unknown key',
     remedy: 'correct its spelling or remove it',

@@ -1,7 +1,6 @@
 /** For each command: large states, and the fields that make it do the most work there. */
 import type { Command, CommandOf } from '../../../../src/cluster/command.ts';
 import type { FileLocks } from '../../../../src/cluster/file-locks/schema.ts';
-import { MOST_GROUPS } from '../../../../src/cluster/group-limit.ts';
 import { FEATURE_LEVEL } from '../../../../src/cluster/level.ts';
 import type { Leg } from '../../../../src/cluster/mirror.ts';
 import { DEFAULT_POLICY } from '../../../../src/cluster/policy.ts';
@@ -15,6 +14,7 @@ import {
   type VolumeState,
 } from '../../../../src/cluster/state.ts';
 import { firstTiming } from '../../../../src/cluster/timing.ts';
+import { LIMITS } from '../../../../src/lib/limits.ts';
 import { mapValues } from '../../../../src/lib/map.ts';
 import { aVolume } from '../../../volume/a-volume.ts';
 import { aRequest } from '../../../volume/lock-kernel.ts';
@@ -33,7 +33,7 @@ import { WORST_LOCKS } from './worst-locks.ts';
 const MEMBERS = 32;
 const by = 'op';
 const numbers = (length: number) => Array.from({ length }, (_, at) => at + 1);
-const names = numbers(MOST_GROUPS - 1).map((at) => `g${at}`);
+const names = numbers(LIMITS.groups.most - 1).map((at) => `g${at}`);
 const nodes = numbers(MEMBERS).map((at) => `n${at}`);
 const wanted = { detectionMs: 100, leaseMs: 6_000 };
 const terms = { id: 'x', purpose: 'disarm', forMs: 9 } as const;
@@ -190,7 +190,7 @@ export const WORST_CASES: Cases = {
   recover: [[busy, { survivors: ['n2'], epochJump: 1, by }]],
   'define-group': [1, FEATURE_LEVEL].map((level) => [
     { ...busy, level },
-    { definition: linked(MOST_GROUPS), expectedRevision: 0, by },
+    { definition: linked(LIMITS.groups.most), expectedRevision: 0, by },
   ]),
   'delete-group': [[idle, { group: 'g1', by }]],
   assign: [[busy, assign('g1', 1, 'n2')]],
