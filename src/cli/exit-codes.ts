@@ -72,6 +72,7 @@ const CODES: Partial<Readonly<Record<ProblemCode, ExitCode>>> = {
   NOT_LEADER: EXIT.tryAgain,
   NO_CLUSTER: EXIT.tryAgain,
   TOO_MANY_UNCOMMITTED: EXIT.tryAgain,
+  TOO_MANY_CONNECTIONS: EXIT.tryAgain,
   TOO_MANY_WATCHERS: EXIT.tryAgain,
   REQUEST_TIMED_OUT: EXIT.tryAgain,
   WAIT_TIMED_OUT: EXIT.tryAgain,

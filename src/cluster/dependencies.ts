@@ -9,12 +9,11 @@ export function withNeeds(
   resources: readonly ResourceDefinition[],
   names: readonly string[],
 ): readonly ResourceDefinition[] {
+  const needsByName = new Map<string, readonly string[]>();
+  for (const { name, needs } of resources) needsByName.getOrInsert(name, needs);
   const found = new Set(names);
   // The loop also reaches the names that it adds.
-  for (const name of found) {
-    for (const need of resources.find((resource) => resource.name === name)?.needs ?? [])
-      found.add(need);
-  }
+  for (const name of found) for (const need of needsByName.get(name) ?? []) found.add(need);
   return resources.filter(({ name }) => found.has(name));
 }
 

@@ -86,7 +86,7 @@ function oddCharacterOf(text: string, node: ScalarNode, role: Role, invisible: R
 
 /** One that follows a letter is an apostrophe, or closes a quotation. */
 const OPENING_QUOTE = /(?<![\p{L}\p{N}])[\p{Quotation_Mark}--\p{ASCII}]/v;
-const QUOTE = /[\p{Quotation_Mark}--\p{ASCII}]/v;
+export const TYPOGRAPHIC_QUOTE = /[\p{Quotation_Mark}--\p{ASCII}]/v;
 
 function typographicQuoteOf(text: string, { start, end, style }: ScalarNode, role: Role) {
   const spelling = text.slice(start, end);
@@ -95,13 +95,13 @@ function typographicQuoteOf(text: string, { start, end, style }: ScalarNode, rol
   const offset = start + at;
   const subject = `the typographic quote ${text[offset]} (${codePointAt(text, offset)}) is no quote for YAML`;
   const remedy = `use the straight quote "; to keep the character, put straight quotes around the value`;
-  const isClosed = QUOTE.test(spelling.slice(at + 1));
+  const isClosed = TYPOGRAPHIC_QUOTE.test(spelling.slice(at + 1));
   const restOfLine = /.*/.exec(text.slice(end))?.[0] ?? '';
-  if (!isClosed && style === 'plain-in-brackets' && QUOTE.test(restOfLine)) {
+  if (!isClosed && style === 'plain-in-brackets' && TYPOGRAPHIC_QUOTE.test(restOfLine)) {
     const detail = `${subject}, so the next comma splits the value`;
     return { offset, severity: 'error', detail, remedy } as const;
   }
-  if (at > 0 || !QUOTE.test(spelling.slice(-1))) return null;
+  if (at > 0 || !TYPOGRAPHIC_QUOTE.test(spelling.slice(-1))) return null;
   const severity = role === 'free text' ? 'warning' : 'error';
   return { offset, severity, detail: `${subject}, so it is a part of the value`, remedy } as const;
 }

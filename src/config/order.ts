@@ -16,7 +16,7 @@ export function needsOf(
   earlier: readonly ResourceDefinition[],
   written: readonly string[] = nearest(resource, earlier),
 ): readonly string[] {
-  const around = earlier
+  const around = (mountPointOf(resource) === null ? [] : earlier)
     .filter((candidate) => liesInside(resource, candidate))
     .map(({ name }) => name);
   return [...new Set([...written, ...referencesOf(resource), ...around])];
@@ -36,11 +36,13 @@ export function liesInside(inner: Resource, outer: Resource): boolean {
 /** Leaves out the resources that the others bring along. */
 function nearest(resource: Resource, earlier: readonly ResourceDefinition[]): readonly string[] {
   const wanted = earlier.filter((candidate) => mayDependOn(resource, candidate));
-  const brought = withNeeds(
-    earlier,
-    wanted.flatMap(({ needs }) => needs),
+  const brought = new Set(
+    withNeeds(
+      earlier,
+      wanted.flatMap(({ needs }) => needs),
+    ),
   );
-  return wanted.filter((candidate) => !brought.includes(candidate)).map(({ name }) => name);
+  return wanted.filter((candidate) => !brought.has(candidate)).map(({ name }) => name);
 }
 
 function mayDependOn(later: Resource, earlier: Resource): boolean {

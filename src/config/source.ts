@@ -28,8 +28,8 @@ export async function readConfigText(file: string): Promise<string> {
   if (excess !== null)
     throw new HoldfastError('CONFIG_TOO_LARGE', { place: file, detail: `it has ${excess}` });
   const text = textOf(await readFile(file).catch(unreadable), file);
-  if (/\0.?\0/s.test(text)) {
-    const detail = 'it has many zero bytes, so it is no text, or it is UTF-16 and not UTF-8';
+  if (text.indexOf('\0') !== text.lastIndexOf('\0')) {
+    const detail = 'it has zero bytes, so it is no text, or it is UTF-16 and not UTF-8';
     throw new HoldfastError('CONFIG_SYNTAX', { place: file, detail });
   }
   return text;

@@ -27,7 +27,7 @@ export function eventsOf(text: string): Result<readonly Event[], ParserError> {
   });
   const original = (offset: number): number => offset - countBelow(added, offset);
   try {
-    // The parser counts the innermost value as a level, and its key as another.
+    // This protects the stack. The parser counts up to two levels more than `yaml-tree.ts`, which has the exact limit.
     const events = parseEvents(padded, { maxDepth: LIMITS.nesting.most + 2 });
     if (added.length > 0) for (const event of events) moveOffsets(event, original);
     return success(events);

@@ -96,6 +96,7 @@ class TreeBuilder {
   #offset = 0;
   #values = 0;
   #bytes = 0;
+  #depth = 0;
 
   constructor(text: string, events: readonly Event[]) {
     this.#text = text;
@@ -124,7 +125,7 @@ class TreeBuilder {
     const tag = this.#tag(event);
     let node: WrittenNode;
     if (event.type === EVENT_ID.SCALAR) node = this.#scalar(event, tag, isInBrackets);
-    else node = event.type === EVENT_ID.SEQUENCE ? this.#list(event) : this.#map(event);
+    else node = this.#collection(event);
     this.#count(node.start, 1, node.kind === 'scalar' ? node.text.length : 0);
     if (event.anchorStart !== ABSENT) {
       const anchor = { node, values: this.#values - values, bytes: this.#bytes - bytes };
@@ -173,6 +174,14 @@ class TreeBuilder {
     this.#offset = nameEnd;
     this.#count(start, anchor.values, anchor.bytes);
     return { kind: 'alias', start, value: anchor.node.value, target: anchor.node };
+  }
+
+  #collection(event: SequenceEvent | MappingEvent): WrittenNode {
+    this.#depth += 1;
+    if (this.#depth > LIMITS.nesting.most) throw excess(event.start, LIMITS.nesting);
+    const node = event.type === EVENT_ID.SEQUENCE ? this.#list(event) : this.#map(event);
+    this.#depth -= 1;
+    return node;
   }
 
   #list({ start, style }: SequenceEvent): WrittenNode {

@@ -7,7 +7,7 @@
 
 import { createHmac, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { stringify } from 'yaml';
+import { Document } from 'yaml';
 import { z } from 'zod';
 import { revisionSchema } from '../cluster/definition.ts';
 import { editText } from '../cluster/edit.ts';
@@ -17,6 +17,7 @@ import { faultsToError } from '../config/fault.ts';
 import { checkGroupsFile } from '../config/groups-file.ts';
 import { shown } from '../config/shown.ts';
 import { changedValues } from '../config/written.ts';
+import { yamlText } from '../config/yaml-text.ts';
 import { HoldfastError } from '../lib/error.ts';
 import { tailOf } from '../linux/process/program-log.ts';
 import { narrowed } from '../operator/api/alerts.ts';
@@ -199,7 +200,7 @@ function setMode({ daemon, user, body, author }: Asked) {
 async function definition({ daemon, name }: Asked) {
   const { state } = (await daemon.get('snapshot', {})).data;
   if (groupOf(state, name) === null) throw new HoldfastError('UNKNOWN_GROUP', { group: name });
-  return { data: stringify(shown(state, name), { lineWidth: 0, aliasDuplicateObjects: false }) };
+  return { data: yamlText(new Document(shown(state, name), { aliasDuplicateObjects: false })) };
 }
 
 const defineBody = z.strictObject({

@@ -9,6 +9,7 @@ import https from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import querystring from 'node:querystring';
 import { HoldfastError, messageOf } from '../lib/error.ts';
+import { LIMITS } from '../lib/limits.ts';
 import { listenProblem } from '../linux/network/listen-problem.ts';
 import { sourceOf } from '../linux/network/source.ts';
 import { Turns } from '../linux/turns.ts';
@@ -46,7 +47,7 @@ const HEADERS = {
   'referrer-policy': 'same-origin',
   'cache-control': 'no-store',
 };
-const MOST = { connections: 1_024, perSource: 64, bodyBytes: 128 << 10, waitingEvents: 256 };
+const MOST = { connections: 1_024, perSource: 64, waitingEvents: 256 };
 const TIMEOUTS = {
   requestTimeout: 10_000,
   headersTimeout: 10_000,
@@ -135,7 +136,7 @@ export class Dashboard {
         entrance.signOut(session);
         return reply({ data: null });
     }
-    const body = method === 'POST' ? await readBody(request, MOST.bodyBytes) : undefined;
+    const body = method === 'POST' ? await readBody(request, LIMITS.dashboardBytes) : undefined;
     const reason = querystring.unescape(String(headers['x-holdfast-reason'] ?? ''));
     const author = { name: network ? `${user.name}@dashboard` : user.name, reason };
     reply(await answer(method, path, { daemon: this.#daemon, user, author, body, dataDirectory }));

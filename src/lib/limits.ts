@@ -34,7 +34,7 @@ export const LIMITS = {
   headerBytes: { most: 16 * KIB, unit: 'bytes', of: 'the headers of a request' },
   adminConnections: { most: 128, unit: 'connections', of: 'the administrators on one socket' },
   readerConnections: { most: 64, unit: 'connections', of: 'the read-only users on one socket' },
-  watchers: { most: 32, unit: 'event streams', of: 'each of these two kinds of user' },
+  watchers: { most: 32, unit: 'event streams', of: 'each kind of user on one socket' },
   dashboardBytes: { most: 128 * KIB, unit: 'bytes', of: 'the body of a request to the dashboard' },
 } as const satisfies Record<string, Limit>;
 

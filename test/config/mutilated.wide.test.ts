@@ -76,6 +76,6 @@ describe('checkConfig', () => {
 it('a map with very many keys is refused as a whole', () => {
   const keys = Array.from({ length: 4_000 }, (_, at) => `k${at}: 1`);
   expect(new Source('file', keys.join('\n')).faults).toMatchObject([
-    { code: 'CONFIG_SYNTAX', detail: 'it has thousands of keys in one map' },
+    { code: 'CONFIG_SYNTAX', detail: expect.stringContaining('is 3,500 keys') },
   ]);
 });

@@ -4,6 +4,7 @@ import { Document, isMap, isScalar, visit } from 'yaml';
 import { groupOf } from '../../cluster/queries.ts';
 import { newestOf } from '../../cluster/wanted/revisions.ts';
 import { shown, shownNames } from '../../config/shown.ts';
+import { yamlText } from '../../config/yaml-text.ts';
 import { hasHiddenValues } from '../../operator/server/disclosure.ts';
 import { type CommandContext, printResult, renderStaleness, snapshotOf } from '../command.ts';
 
@@ -32,5 +33,5 @@ function yamlOf(data: object): string {
   // On one line, so that `grep -v revision` makes a file for version control.
   const revisions = document.get('revisions');
   if (isMap(revisions)) revisions.flow = true;
-  return document.toString({ lineWidth: 0, flowCollectionPadding: false }).slice(0, -1);
+  return yamlText(document, { flowCollectionPadding: false }).slice(0, -1);
 }

@@ -1,6 +1,7 @@
 /** The parts of a `groups.yaml`, before they are checked. */
 import { Document, isScalar, Scalar, visit } from 'yaml';
 import { isName } from '../../cluster/name.ts';
+import { yamlText } from '../../config/yaml-text.ts';
 
 /**
  * A value that Pacemaker's configuration does not hold. The file gets an empty value with a comment, so `apply`
@@ -74,7 +75,7 @@ export function textWithBlanks(
     Seq: (_, list) => void Object.assign(list, { flow: list.items.every(isScalar) }),
   });
   return {
-    text: document.toString({ lineWidth: 0, flowCollectionPadding: false, nullStr: '' }),
+    text: yamlText(document, { flowCollectionPadding: false, nullStr: '' }),
     blanks,
   };
 }

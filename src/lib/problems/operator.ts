@@ -58,7 +58,8 @@ export const OPERATOR = {
   },
   BODY_TOO_LARGE: {
     cause: 'the request, or one group in it, is too large',
-    remedy: 'split it into several files and run `holdfast apply -f` for each; nothing was done',
+    remedy:
+      'apply fewer groups at once; if one group is too large, move its large values into a file, or split it; nothing was done',
   },
   UNSUPPORTED_MEDIA_TYPE: {
     cause: 'the body of the request is not marked as JSON',
@@ -98,6 +99,10 @@ export const OPERATOR = {
   NODE_UNANSWERED: {
     cause: 'the node that has this information is down, unreachable or busy',
     remedy: 'check `holdfast status`, or run the command on that node',
+  },
+  TOO_MANY_CONNECTIONS: {
+    cause: 'the daemon runs, but too many clients are connected to its socket',
+    remedy: 'repeat the command in a moment; `ss -xp` names the programs that hold connections',
   },
   TOO_MANY_WATCHERS: {
     cause: 'too many clients are watching the events',

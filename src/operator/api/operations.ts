@@ -4,6 +4,7 @@
  *
  * It refers to each schema by name, and loads none. Every command loads this file, and zod would slow its start.
  */
+import { LIMITS, type Limit } from '../../lib/limits.ts';
 import type { RequestName } from './requests.ts';
 import type { SchemaName } from './schemas.ts';
 
@@ -15,13 +16,10 @@ type Declaration = {
   readonly summary: string;
   /** The schema of the query of a GET, or of the body of a POST. A POST without one ignores its body. */
   readonly input?: RequestName;
-  readonly maxBodyBytes?: number;
+  readonly bodyLimit?: Limit;
   /** The schema of the answer's `data`. */
   readonly data: SchemaName | `${SchemaName}[]`;
 };
-
-/** `holdfast apply` reads up to 1 MiB. The defaults, written out, make that up to four times as long. */
-const MAX_APPLY_BYTES = 4 << 20;
 
 export const OPERATIONS = {
   status: {
@@ -174,7 +172,7 @@ export const OPERATIONS = {
     summary:
       'Changes groups, volumes, timeouts, interconnects and addresses. It stops no group without `yes`',
     input: 'Apply',
-    maxBodyBytes: MAX_APPLY_BYTES,
+    bodyLimit: LIMITS.applyBytes,
     data: 'ApplyAnswer',
   },
   rollback: {

@@ -13,6 +13,7 @@ import {
 } from '../../cluster/command.ts';
 import { revisionSchema } from '../../cluster/definition.ts';
 import { timeoutsSchema } from '../../cluster/timing.ts';
+import { LIMITS, type Limit, limitText } from '../../lib/limits.ts';
 import { cursorSchema, growFields } from '../../mesh/question.ts';
 
 const HOUR_MS = 3_600_000;
@@ -24,7 +25,7 @@ export const name = z.string().min(1).max(64);
 const count = z.string().regex(/^[1-9][0-9]{0,3}$/, 'expected a number from 1 to 9999');
 const mirror = name.nullable().default(null).describe("null: the group's only mirror");
 /** The server checks the rest of each definition, after its size. `openapi.ts` describes both of its forms. */
-const definitions = (most: number) => z.array(z.looseObject({})).max(most);
+const definitions = (limit: Limit) => z.array(z.looseObject({})).max(limit.most, limitText(limit));
 const revisions = z
   .record(name, revisionSchema.nullable())
   .optional()
@@ -176,12 +177,16 @@ export const REQUESTS = {
   Delete: z.object({ revisions }),
   Show: z.strictObject({ name: name.optional().describe('a group or a volume; missing: all') }),
   Apply: z.strictObject({
-    groups: definitions(1_024).default([]),
-    volumes: definitions(64).optional(),
+    groups: definitions(LIMITS.groups).default([]),
+    volumes: definitions(LIMITS.volumes).optional(),
     gone: z.array(name).default([]).describe('the groups and volumes to delete'),
     capacities: z.record(name, z.record(name, z.number().min(0))).default({}),
     timeouts: timeoutsSchema.optional(),
-    interconnects: z.array(name).max(64).optional().describe('the whole list'),
+    interconnects: z
+      .array(name)
+      .max(LIMITS.interconnects.most, limitText(LIMITS.interconnects))
+      .optional()
+      .describe('the whole list'),
     addresses: z
       .record(name, z.record(name, z.string()))
       .optional()

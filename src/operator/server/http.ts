@@ -3,12 +3,11 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { z } from 'zod';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
+import { LIMITS, type Limit, limitText } from '../../lib/limits.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import { decodeText } from '../../lib/text.ts';
 import { readable } from '../../linux/logger/plain-data.ts';
 import { parseBody } from './json-body.ts';
-
-const MAX_BODY_BYTES = 16_384;
 
 /** Any other code is 409: the state of the cluster forbids the request (RFC 9110 §15). */
 const STATUSES: Partial<Readonly<Record<ProblemCode, number>>> = {
@@ -82,18 +81,23 @@ export function checked<T>(schema: z.ZodType<T>, value: unknown, part: string): 
  * Reads a JSON body. A request with neither a body nor a content type counts as `{}`.
  * @throws {HoldfastError} BODY_TOO_LARGE, UNSUPPORTED_MEDIA_TYPE, BAD_REQUEST
  */
-export async function readBody(request: IncomingMessage, limit = MAX_BODY_BYTES): Promise<unknown> {
+export async function readBody(
+  request: IncomingMessage,
+  limit: Limit = LIMITS.requestBytes,
+): Promise<unknown> {
   const { 'content-type': type, 'content-length': length } = request.headers;
-  if (Number(length) > limit) throw new HoldfastError('BODY_TOO_LARGE', { limit });
+  const tooLarge = () =>
+    new HoldfastError('BODY_TOO_LARGE', { limit: limit.most, detail: limitText(limit) });
+  if (Number(length) > limit.most) throw tooLarge();
   try {
     const chunks: Buffer[] = [];
     let bytes = 0;
     // Leaving the loop early would destroy the connection, and the client would get no answer.
     for await (const chunk of request) {
       bytes += chunk.length;
-      if (bytes <= limit) chunks.push(chunk);
+      if (bytes <= limit.most) chunks.push(chunk);
     }
-    if (bytes > limit) throw new HoldfastError('BODY_TOO_LARGE', { limit });
+    if (bytes > limit.most) throw tooLarge();
     if (bytes === 0 && type === undefined) return {};
     const isJson = /^application\/json\s*(;|$)/i.test(type ?? '');
     if (!isJson) throw new HoldfastError('UNSUPPORTED_MEDIA_TYPE', { type });

@@ -13,6 +13,7 @@ import type { Duplex } from 'node:stream';
 import { HISTORY_LIMIT } from '../../cluster/state.ts';
 import { assertDefined } from '../../lib/assert.ts';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
+import { LIMITS, type Limit, limitText } from '../../lib/limits.ts';
 import { monotonicClock as clock } from '../../linux/clock.ts';
 import { withDeadline } from '../../linux/deadline.ts';
 import { type PeerCredentials, peerCredentials } from '../../linux/host/peer-credentials.ts';
@@ -44,16 +45,22 @@ export type OperatorServerOptions = {
 
 /** Longer than the daemon's own deadlines, so that its more precise refusal comes first. */
 const REQUEST_LIMIT_MS = 15_000;
-const MAX_WATCHERS = 32;
 const MAX_WAITING_EVENTS = 256;
 /** Each kind of user has its own places, so no user can lock out one with more rights. */
 export const MAX_CONNECTIONS: Readonly<Record<Access, number>> = {
-  admin: 128,
-  'read-only': 64,
+  admin: LIMITS.adminConnections.most,
+  'read-only': LIMITS.readerConnections.most,
   none: 8,
 };
+/** This many further clients with rights may wait to be told of the limit. Any more only see the connection close. */
+const MAX_TURNED_AWAY = 512;
 /** A client has five seconds to send its request. */
-const LIMITS = { requestTimeout: 5_000, headersTimeout: 5_000, connectionsCheckingInterval: 1_000 };
+const HTTP_OPTIONS = {
+  requestTimeout: 5_000,
+  headersTimeout: 5_000,
+  connectionsCheckingInterval: 1_000,
+  maxHeaderSize: LIMITS.headerBytes.most,
+};
 const JSON_TYPE = 'application/json; charset=utf-8';
 
 /** The credentials of a connection cannot change, so the kernel is asked once. */
@@ -71,7 +78,8 @@ export class OperatorServer {
   readonly #streams = new Map<EventStream, Access>();
   /** A client that hangs up keeps its place until its work is done. It could otherwise queue work without a bound. */
   readonly #clients = new Map<Socket, Client>();
-  readonly #server = createServer(LIMITS, (request, response) => {
+  readonly #turnedAway = new Set<Socket>();
+  readonly #server = createServer(HTTP_OPTIONS, (request, response) => {
     const client = assertDefined(this.#clients.get(socketOf(request)), 'an admitted connection');
     client.work = this.#answer(client, request, response).catch((error) =>
       this.#refuse(error, response),
@@ -85,9 +93,11 @@ export class OperatorServer {
   constructor(options: OperatorServerOptions) {
     this.#options = options;
     pace(this.#server, (socket) => this.#admit(socket));
-    this.#server.on('clientError', (_error, socket) =>
-      refuseUnparsed(socket, 400, new HoldfastError('BAD_REQUEST')),
-    );
+    this.#server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
+      const isTooLarge = error.code === 'HPE_HEADER_OVERFLOW';
+      const detail = isTooLarge ? limitText(LIMITS.headerBytes) : error.message;
+      refuseUnparsed(socket, 400, new HoldfastError('BAD_REQUEST', { detail }));
+    });
   }
 
   /** @throws {HoldfastError} SOCKET_IN_USE, NOT_A_SOCKET, SOCKET_UNUSABLE */
@@ -104,7 +114,7 @@ export class OperatorServer {
     this.#unsubscribe();
     for (const stream of this.#streams.keys()) stream.stop();
     const closed = new Promise((resolve) => this.#server.close(resolve));
-    for (const socket of this.#clients.keys()) socket.destroy();
+    for (const socket of [...this.#clients.keys(), ...this.#turnedAway]) socket.destroy();
     await closed;
   }
 
@@ -118,7 +128,14 @@ export class OperatorServer {
         this.#clients.set(socket, client);
         socket.once('close', () => void client.work.then(() => this.#clients.delete(socket)));
         if (access !== 'none') return this.#turns[access];
-        turnAway(socket, new HoldfastError('NOT_PERMITTED', { uid: peer.uid, access }));
+        turnAway(socket, 403, new HoldfastError('NOT_PERMITTED', { uid: peer.uid, access }));
+        return null;
+      }
+      if (access !== 'none' && this.#turnedAway.size < MAX_TURNED_AWAY) {
+        this.#tellOfLimit(
+          socket,
+          LIMITS[access === 'admin' ? 'adminConnections' : 'readerConnections'],
+        );
         return null;
       }
     } catch (error) {
@@ -126,6 +143,12 @@ export class OperatorServer {
     }
     socket.destroy();
     return null;
+  }
+
+  #tellOfLimit(socket: Socket, limit: Limit): void {
+    this.#turnedAway.add(socket);
+    socket.once('close', () => this.#turnedAway.delete(socket));
+    turnAway(socket, 503, new HoldfastError('TOO_MANY_CONNECTIONS', { detail: limitText(limit) }));
   }
 
   async #answer(
@@ -151,19 +174,22 @@ export class OperatorServer {
       }
     }
     const found = findRoute(method, path, response);
-    const body = method === 'POST' ? await readBody(request, found.route.maxBodyBytes) : undefined;
+    const body = method === 'POST' ? await readBody(request, found.route.bodyLimit) : undefined;
     const asked = { query: querystring.parse(search), body, by: authorOf(headers, peer.uid) };
     const answer = await this.#limited(callDaemon(daemon, found, asked));
     send(response, JSON_TYPE, bytesOf(answer, access));
   }
 
   #watch(response: ServerResponse, access: Access, lastEventId: string | undefined): void {
-    const { daemon, maxWatchers = MAX_WATCHERS, maxWaitingEvents } = this.#options;
+    const { daemon, maxWatchers = LIMITS.watchers.most, maxWaitingEvents } = this.#options;
     if (lastEventId !== undefined && !/^\d{1,15}$/.test(lastEventId)) {
       throw badRequest('header.last-event-id', 'the index of an entry of the history');
     }
     const watchers = [...this.#streams.values()].filter((candidate) => candidate === access).length;
-    if (watchers >= maxWatchers) throw new HoldfastError('TOO_MANY_WATCHERS', { watchers });
+    if (watchers >= maxWatchers) {
+      const detail = limitText({ ...LIMITS.watchers, most: maxWatchers });
+      throw new HoldfastError('TOO_MANY_WATCHERS', { watchers, detail });
+    }
     const stream = new EventStream(
       response,
       writerFor(access),
@@ -198,10 +224,10 @@ export class OperatorServer {
 }
 
 /** Answers after the first bytes. A client that writes to a closed socket would not read the refusal. */
-function turnAway(socket: Socket, error: HoldfastError): void {
+function turnAway(socket: Socket, status: number, error: HoldfastError): void {
   socket.on('error', () => socket.destroy());
-  socket.setTimeout(LIMITS.headersTimeout, () => socket.destroy());
-  socket.once('readable', () => refuseUnparsed(socket, 403, error));
+  socket.setTimeout(HTTP_OPTIONS.headersTimeout, () => socket.destroy());
+  socket.once('readable', () => refuseUnparsed(socket, status, error));
 }
 
 /** Answers bytes for which Node provides no response object, and ends the connection. */
