@@ -6,6 +6,7 @@ import { faultsToError } from '../config/fault.ts';
 import { readPart } from '../config/shape.ts';
 import { checkText } from '../config/source.ts';
 import { HoldfastError, messageOf } from '../lib/error.ts';
+import { textOf } from '../lib/text.ts';
 import { absolutePath, listenAddress, name } from '../resources/values.ts';
 import { ALL } from './page/roles.ts';
 import { HASH, randomSecret } from './password.ts';
@@ -84,7 +85,7 @@ function readPrivate(file: string): string {
   let detail = 'other users have access to it';
   try {
     const { mode, uid } = statSync(file);
-    if ((mode & 0o077) === 0 && uid === process.getuid?.()) return readFileSync(file, 'utf8');
+    if ((mode & 0o077) === 0 && uid === process.getuid?.()) return textOf(readFileSync(file), file);
   } catch (cause) {
     detail = messageOf(cause);
   }

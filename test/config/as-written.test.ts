@@ -43,7 +43,7 @@ describe('where a text is wanted', () => {
       readiness: ['command', 'probe', value],
     });
     const ocf = file(
-      '{ type: ocf, agent: "ocf:heartbeat:Dummy", parameters: { <<: *all, b: *one } }',
+      '{ type: ocf, agent: "heartbeat:Dummy", parameters: { <<: *all, b: *one } }',
     );
     expect(parametersOf(`x-all: &all { a: &one ${value} }\n${ocf}`)).toMatchObject({
       parameters: [`a=${value}`, `b=${value}`],

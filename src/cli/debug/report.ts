@@ -9,9 +9,9 @@ import { existsSync } from 'node:fs';
 import { cp, mkdir, mkdtemp, open, readFile, rm, writeFile } from 'node:fs/promises';
 import { hostname, release, tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
-import { parse } from 'yaml';
 import { HISTORY_LIMIT } from '../../cluster/state.ts';
 import { loadConfig } from '../../config/load.ts';
+import { readConfigText, Source } from '../../config/source.ts';
 import type { NodeConfig } from '../../config/types.ts';
 import { traceFiles } from '../../daemon/trace/trace-file.ts';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
@@ -111,7 +111,7 @@ async function collect({ client }: CommandContext, folder: string, options: Repo
     texts.set(name, answer && secrets.hide(answer));
   }
   const written = async () =>
-    secrets.hideInFile(parse(await readFile(options.config, 'utf8'), { merge: true }));
+    secrets.hideInFile(new Source(options.config, await readConfigText(options.config)).value);
   texts.set('configuration.json', await attempt('configuration.json', written));
   for (const [name, argv] of Object.entries(COMMANDS))
     texts.set(name, await attempt(name, () => outputOf(argv)));
