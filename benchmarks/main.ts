@@ -5,11 +5,12 @@
  */
 import { fileURLToPath } from 'node:url';
 import { enterSandbox } from '../test/tools/sandbox/sandbox.ts';
+import { endWith } from './help.ts';
 import { SAVE_VARIABLE } from './results.ts';
 
 const BENCHMARKS: Readonly<Record<string, string>> = {
-  mesh: 'what a heartbeat, a frame and a reset cost between two processes',
-  raft: 'what a commit costs: cluster, floor, etcd: [--json] [--rounds N] [--kills N]',
+  mesh: 'what a heartbeat, a frame and a reset cost between two processes: [--untuned]',
+  raft: 'what a commit costs: cluster, floor, etcd: [--json] [--rounds N] [--kills N] [--no-etcd]',
   failover: 'how long clients wait, fault by fault, in a laboratory: --help',
   clients: 'what the clients of PostgreSQL, MariaDB and Redis have of a fault: --help',
   steady: 'false alarms of a busy machine: [--minutes N] [--detection D] [--lab native|kernel]',
@@ -18,7 +19,8 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
   footprint:
     'what an idle node costs: [--members 3,5,9] [--groups 1,10,100,1000] [--empty] [--seconds N] [--limit S]',
   groups: 'how calm a cluster of many groups is: [--groups 10,1000] [--detection D] [--seconds N]',
-  volume: 'how long clients wait for a group on its own disk, and on a volume: [--runs N]',
+  volume:
+    'how long clients wait for a group on its own disk, and on a volume: [--runs N] [--fault F]',
   mirror: 'what a mirrored disk costs, beside DRBD: [--only writes|failovers] [--runs N]',
   moves: 'whether the memory of a daemon levels off: [--moves N]',
   peers:
@@ -34,18 +36,30 @@ const FILES: Readonly<Record<string, string>> = {
   steady: 'steady/main.ts',
 };
 
+const HELP = ['--help', '-h'];
 const [name = '', ...rest] = process.argv.slice(2);
-if (!Object.hasOwn(BENCHMARKS, name)) {
+const about = Object.hasOwn(BENCHMARKS, name) ? BENCHMARKS[name] : undefined;
+if (about === undefined) {
   const lines = Object.entries(BENCHMARKS).map(
-    ([benchmark, about]) => `  ${benchmark.padEnd(10)} ${about}`,
+    ([benchmark, text]) => `  ${benchmark.padEnd(10)} ${text}`,
   );
-  process.stderr.write(`usage: npm run bench -- NAME [--save] [arguments]\n${lines.join('\n')}\n`);
-  process.exit(2);
+  const list = `usage: npm run bench -- NAME [--save] [arguments]\n${lines.join('\n')}`;
+  endWith(HELP.includes(name) ? 0 : 2, list);
 }
-enterSandbox();
+const usage = `usage: npm run bench -- ${name} [--save] [arguments]\n  ${about}`;
+const wantsHelp = rest.some((argument) => HELP.includes(argument));
+// A benchmark with many options prints its own help.
+if (wantsHelp && !about.endsWith('--help')) endWith(0, usage);
+if (!wantsHelp) enterSandbox();
 // In this process, so that a signal reaches whoever has something to write down.
 const url = new URL(FILES[name] ?? `${name}.ts`, import.meta.url);
 process.env[SAVE_VARIABLE] = rest.includes('--save') ? '1' : '0';
-const ownArguments = rest.filter((argument) => argument !== '--save');
+const ownArguments = wantsHelp ? ['--help'] : rest.filter((argument) => argument !== '--save');
 process.argv.splice(1, Infinity, fileURLToPath(url), ...ownArguments);
-await import(url.href);
+try {
+  await import(url.href);
+} catch (error) {
+  const { code = '', message } = error as NodeJS.ErrnoException;
+  if (!/^(USAGE$|ERR_PARSE_ARGS_)/.test(code)) throw error;
+  endWith(2, `${message}\n${usage}`);
+}

@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util';
 import { readDuration } from '../../src/lib/duration.ts';
 import { messageOf } from '../../src/lib/error.ts';
 import { LabError } from '../../test/tools/lab/kernel/index.ts';
+import { endWith } from '../help.ts';
 import { COMPARED, SCENARIOS } from './scenarios.ts';
 import { postgresql, SERVICES } from './services.ts';
 
@@ -39,7 +40,7 @@ const refusal = (cause: string) => new LabError('USAGE', `${cause}\n${USAGE}`);
 /** @throws LabError USAGE */
 export function readOptions(args: readonly string[]) {
   const values = valuesOf(args);
-  if (values.help) throw new LabError('USAGE', USAGE);
+  if (values.help) endWith(0, USAGE);
   const recoveryTime = values['recovery-time'];
   if (recoveryTime !== undefined && !readDuration(recoveryTime))
     throw refusal(`--recovery-time ${recoveryTime} is no duration with a unit`);

@@ -10,6 +10,7 @@ import type { Timeouts } from '../../src/cluster/timing.ts';
 import { networkWitness, witnessOn } from '../../test/tools/lab/failover-lab.ts';
 import { LabError } from '../../test/tools/lab/kernel/index.ts';
 import { isLabKind, openLab } from '../../test/tools/lab/open-lab.ts';
+import { endWith } from '../help.ts';
 import { timeoutOptions, timeoutsFrom } from '../timeouts.ts';
 import { Campaign, type Seen } from './campaign.ts';
 import { FAULTS } from './faults.ts';
@@ -65,6 +66,7 @@ function read(): Options {
       help: { type: 'boolean', default: false },
     },
   });
+  if (values.help) endWith(0, USAGE);
   const runs = Number(values.runs);
   const startMs = Number(values['start-ms']);
   const servers = Number(values.servers);
@@ -80,7 +82,7 @@ function read(): Options {
     servers <= 16 &&
     groups >= 1 &&
     faults.every((name) => all.includes(name));
-  if (values.help || !known || !Number.isSafeInteger(runs) || runs < 1 || !(startMs >= 0)) {
+  if (!known || !Number.isSafeInteger(runs) || runs < 1 || !(startMs >= 0)) {
     throw new LabError('USAGE', USAGE);
   }
   const size = servers === 2 ? `${witness}-witness` : `${servers}-servers`;

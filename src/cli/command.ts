@@ -26,7 +26,7 @@ export function contextOf({ socket, json = false, because, color }: GlobalOption
     /** The value of `--socket`, without any default. */
     socket,
     terminal: terminalOf(stdout, color === false ? { ...env, NO_COLOR: '1' } : env),
-    client: new Client(socket ?? env['HOLDFAST_SOCKET'] ?? DEFAULT_SOCKET, because),
+    client: new Client(socket ?? (env['HOLDFAST_SOCKET'] || DEFAULT_SOCKET), because),
     clock: monotonicClock,
     print: (lines: Lines): void =>
       void stdout.write(lines.map((line) => `${harmless(line)}\n`).join('')),

@@ -3,10 +3,12 @@
  * asks the daemon for the names of groups, volumes and nodes when the user presses TAB.
  */
 import type { Command } from 'commander';
-import type { ClusterStatus } from '../operator/api/operator.ts';
-import { type CommandContext, statusOf, usage } from './command.ts';
+import { PROBLEMS } from '../lib/problems.ts';
+import { type CommandContext, printResult, statusOf, usage } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
+import { RECIPES } from './groups/recipes.ts';
 import { visibleVerbs } from './help.ts';
+import { namesIn } from './inspect/guess-name.ts';
 
 export const SHELLS = ['bash', 'zsh', 'fish'] as const;
 type Shell = (typeof SHELLS)[number];
@@ -16,7 +18,15 @@ type Entry = {
   readonly words: string;
   readonly description: string;
   readonly options: readonly string[];
+  readonly choices: readonly string[];
   readonly names: 'groups' | 'nodes' | 'definitions' | 'all' | 'files' | 'none';
+};
+
+/** The commands whose argument is one of a list that this release knows. */
+const CHOICES: Readonly<Record<string, readonly string[]>> = {
+  completion: SHELLS,
+  problems: Object.keys(PROBLEMS).toSorted(),
+  recipe: [...RECIPES.keys()],
 };
 
 /** @throws {HoldfastError} USAGE */
@@ -29,8 +39,8 @@ export async function completion(
   if (known === undefined) {
     throw usage(`the shell is one of ${SHELLS.join(', ')}`);
   }
-  context.print([completionScript(program, known)]);
-  return EXIT.ok;
+  const text = completionScript(program, known);
+  return printResult(context, { ok: true, text }, [text]);
 }
 
 /** The hidden command that the scripts call. It prints one name a line, or nothing if no daemon answers. */
@@ -41,24 +51,6 @@ export async function completeNames(context: CommandContext, kind: string): Prom
   );
   context.print(names);
   return EXIT.ok;
-}
-
-/** `kind`: groups, resources, volumes, definitions, nodes or all. */
-export function namesIn(
-  { groups, members, volumes = [] }: ClusterStatus,
-  kind: string,
-): readonly string[] {
-  const ofGroups = groups.map(({ group }) => group);
-  const ofNodes = members.map(({ node }) => node);
-  const ofVolumes = volumes.map(({ volume }) => volume);
-  if (kind === 'groups') return ofGroups;
-  if (kind === 'resources')
-    return [
-      ...new Set(groups.flatMap(({ resources }) => resources.map((resource) => resource.resource))),
-    ];
-  if (kind === 'volumes') return ofVolumes;
-  if (kind === 'definitions') return [...ofGroups, ...ofVolumes];
-  return kind === 'nodes' ? ofNodes : [...ofGroups, ...ofVolumes, ...ofNodes];
 }
 
 export function completionScript(program: Command, shell: Shell): string {
@@ -80,6 +72,7 @@ function entriesOf(command: Command, before: readonly string[]): readonly Entry[
       words: words.join(' '),
       description: command.description(),
       options: optionsOf(command),
+      choices: CHOICES[words.join(' ')] ?? [],
       names: namesFor(argument),
     },
   ];
@@ -99,8 +92,8 @@ function optionsOf(command: Command): readonly string[] {
 
 function bash(entries: readonly Entry[], globals: readonly string[]): string {
   const first = [...new Set(entries.map(({ words }) => words.split(' ')[0]))].join(' ');
-  const cases = entries.map(({ words, options, names }) => {
-    const all = [...options, ...globals].join(' ');
+  const cases = entries.map(({ words, options, choices, names }) => {
+    const all = [...choices, ...options, ...globals].join(' ');
     const local = names === 'files' ? '$(compgen -f -- "$word")' : '';
     const isLocal = names === 'files' || names === 'none';
     const ask = isLocal ? local : `$(holdfast complete-names ${names} 2>/dev/null)`;
@@ -134,7 +127,7 @@ complete -o default -F _holdfast holdfast`;
 
 function fish(entries: readonly Entry[], globals: readonly string[]): string {
   const quoted = (text: string): string => `'${text.replaceAll("'", "\\'")}'`;
-  const lines = entries.flatMap(({ words, description, options, names }) => {
+  const lines = entries.flatMap(({ words, description, options, choices, names }) => {
     const [head = '', second] = words.split(' ');
     const seen = `-n '__fish_seen_subcommand_from ${second ?? head}'`;
     const offer =
@@ -142,6 +135,7 @@ function fish(entries: readonly Entry[], globals: readonly string[]): string {
         ? `complete -c holdfast -n __fish_use_subcommand -a ${head} -d ${quoted(description)}`
         : `complete -c holdfast -n '__fish_seen_subcommand_from ${head}' -a ${second} -d ${quoted(description)}`;
     const flags = options.map((option) => `-l ${option.slice(2)}`);
+    if (choices.length > 0) flags.push(`-a ${quoted(choices.join(' '))}`);
     if (names === 'files') flags.push('-F');
     else if (names !== 'none') flags.push(`-a '(holdfast complete-names ${names} 2>/dev/null)'`);
     return [offer, ...flags.map((flag) => `complete -c holdfast ${seen} ${flag}`)];

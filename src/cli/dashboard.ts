@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { overridesOf } from '../config/environment.ts';
 import { loadConfig } from '../config/load.ts';
 import { certificateFor } from '../dashboard/certificate.ts';
 import { AccountEntrance, LinkEntrance } from '../dashboard/entrance.ts';
@@ -17,12 +18,22 @@ import { Client, operatorName } from '../operator/api/client.ts';
 import { type CommandContext, interruptible, printResult, usage } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 
-type Place = Readonly<{ config: string; node?: string; dataDirectory?: string }>;
+type Place = Readonly<{
+  config: string;
+  node?: string;
+  dataDirectory?: string;
+  socketPath?: string | undefined;
+}>;
 type AccountOptions = Place &
   Partial<Record<Role, string[]> & Record<'remove' | 'newPassword' | 'passwordStdin', boolean>>;
 
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
 const settingsAt = ({ config }: Place) => new SettingsFile(join(dirname(config), 'dashboard.yaml'));
+
+/** As the daemon reads it: an option overrides the environment, and the environment overrides the file. */
+function loadNode({ config, node, dataDirectory, socketPath }: Place) {
+  return loadConfig(config, overridesOf(process.env, { node, dataDirectory, socketPath }));
+}
 
 function connectTo(socketPath: string): Connect {
   return (author) => new Client(socketPath, author?.reason, author?.name);
@@ -48,7 +59,7 @@ export async function local(context: CommandContext, options: Place & { port: nu
     log,
   });
   const link = `http://127.0.0.1:${await page.start()}/?token=${entrance.token}`;
-  printResult(context, { link }, [
+  printResult(context, { ok: true, link }, [
     `open this link in a browser to see cluster ${clusterId} as ${answeredBy} sees it:`,
     link,
     'the link works in one browser only, which gets your rights; Ctrl-C ends the dashboard',
@@ -67,7 +78,10 @@ export async function roleOf(client: Pick<Client, 'call'>): Promise<Role> {
 
 /** Starts without a daemon too. The page then says that the daemon does not answer. */
 export async function serve(context: CommandContext, place: Place) {
-  const { file, node, listen, certificate, facts, lines } = await prepare(place);
+  const { file, node, listen, certificate, facts, lines } = await prepare({
+    ...place,
+    socketPath: context.socket,
+  });
   let lastFault = '';
   const accounts = () => {
     try {
@@ -80,7 +94,7 @@ export async function serve(context: CommandContext, place: Place) {
     }
   };
   const page = new Dashboard({
-    connect: connectTo(context.socket ?? node.socketPath),
+    connect: connectTo(node.socketPath),
     entrance: new AccountEntrance({ accounts, now: () => performance.now(), log }),
     port: listen.port,
     network: { host: listen.host, certificate },
@@ -109,7 +123,9 @@ export async function account(context: CommandContext, name: string, options: Ac
     if (old === undefined)
       throw usage(`there is no account ${name}; see \`holdfast dashboard info\``);
     file.writeAccounts(others());
-    return printResult(context, { removed: name }, [`account ${name} is removed from this node`]);
+    return printResult(context, { ok: true, removed: name }, [
+      `account ${name} is removed from this node`,
+    ]);
   }
   const roles = ROLES.some((role) => options[role]) ? options : old;
   if (roles === undefined)
@@ -121,7 +137,7 @@ export async function account(context: CommandContext, name: string, options: Ac
   const keeps = old !== undefined && own === null && !options.newPassword;
   const hash = keeps ? old.password : await hashPassword(own ?? random);
   // Make the certificate now, so that the service and `info` cannot make two at once.
-  const node = await loadConfig(options.config, options);
+  const node = await loadNode(options);
   await certificateFor(node, existsSync(file.path) ? file.read().tls : undefined);
   const isFirst = all().length === 0;
   file.writeAccounts([...others(), { ...user, password: hash }]);
@@ -155,7 +171,7 @@ function userText(user: User): string {
 async function prepare(place: Place) {
   const file = settingsAt(place);
   const { listen, tls } = file.read();
-  const node = await loadConfig(place.config, place);
+  const node = await loadNode(place);
   const certificate = await certificateFor(node, tls);
   const host = ['0.0.0.0', '::'].includes(listen.host) ? hostname() : listen.host;
   const link = `https://${host.includes(':') ? `[${host}]` : host}:${listen.port}/`;
@@ -166,7 +182,7 @@ async function prepare(place: Place) {
     'the browser must show this SHA-256 fingerprint of the certificate:',
     ...halves,
   ];
-  return { file, node, listen, certificate, facts: { link, fingerprint }, lines };
+  return { file, node, listen, certificate, facts: { ok: true, link, fingerprint }, lines };
 }
 
 async function untilInterrupted(page: Dashboard): Promise<ExitCode> {

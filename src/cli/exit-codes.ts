@@ -15,6 +15,8 @@ export const EXIT = {
   unsuitable: 9,
   /** EX_SOFTWARE of sysexits.h. */
   internal: 70,
+  /** EX_IOERR of sysexits.h. */
+  outputLost: 74,
 } as const;
 
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
@@ -32,6 +34,7 @@ export const EXIT_TEXTS: Readonly<Record<ExitCode, string>> = {
   8: 'disk verify: the disk has limits, or some tests could not run',
   9: 'disk verify: the disk must not carry a group',
   70: 'a bug in Holdfast',
+  74: 'the output could not be written, for example to a full disk',
 };
 
 const CODES: Partial<Readonly<Record<ProblemCode, ExitCode>>> = {
@@ -83,6 +86,7 @@ const CODES: Partial<Readonly<Record<ProblemCode, ExitCode>>> = {
   WITNESS_UNREACHABLE: EXIT.tryAgain,
   WITNESS_UNSUPPORTED: EXIT.unsuitable,
   INTERNAL: EXIT.internal,
+  OUTPUT_LOST: EXIT.outputLost,
 };
 
 /** The status of a command that failed with `error`. */

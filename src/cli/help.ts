@@ -7,7 +7,7 @@ export const EXIT_STATUSES = Object.entries(EXIT_TEXTS)
   .join('\n');
 
 export const ENVIRONMENT = `  HOLDFAST_SOCKET          the daemon's socket, if --socket is not given
-  HOLDFAST_NODE            this node's name, for run, cluster recover and config check
+  HOLDFAST_NODE            this node's name, for run, dashboard, cluster recover and config check
   HOLDFAST_DATA_DIRECTORY  overrides data-directory: in the file
   HOLDFAST_LOG_LEVEL       overrides log: level: in the file
   HOLDFAST_LOG_FORMAT      text or json, if --log-format is not given
@@ -140,6 +140,7 @@ and uid, and with the reason from --because.
 interrupted briefly. If you name no node, the cluster chooses one. The move is refused if no node
 can take the group. The command waits until the group is served there, and fails if it ends up on
 another node. \`holdfast group unmove\` clears the preference for that node early.
+If the group is already on that node, the command succeeds, and sets no new preference.
 If that node's leg of a mirror is catching up, the command first waits for the copy. It also waits
 while the standby of a replicated database has much WAL to replay.
 

@@ -46,7 +46,7 @@ export async function printSchema(context: CommandContext): Promise<ExitCode> {
 export async function identity(context: CommandContext, options: { dataDirectory: string }) {
   const { loadOrCreateIdentity } = await import('../mesh/identity.ts');
   const { peerId } = await loadOrCreateIdentity(options.dataDirectory);
-  return printResult(context, { peerId }, [peerId]);
+  return printResult(context, { ok: true, peerId }, [peerId]);
 }
 
 export type RunOptions = {

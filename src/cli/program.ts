@@ -252,7 +252,7 @@ function addDefinitions(program: Command, act: Act): void {
     .option('--rollback <group>', "instead of a file: restore the group's previous definition")
     .option('--revision <number>', 'with --rollback: restore this revision', Number)
     .option('--dry-run', 'only show the changes')
-    .option('--yes', 'allow changes that interrupt a running service')
+    .option('-y, --yes', 'allow changes that interrupt a running service')
     .option('--cut-off', "allow a change of a member's last working interconnect")
     // `apply` itself refuses a file without -f, and says what to type.
     .allowExcessArguments()
@@ -528,7 +528,7 @@ function addDisk(disk: Command, act: Act): void {
   ).action(act(() => import('./disks/disk-list.ts'), 'diskList'));
   command(disk, 'grow', 'grow the file systems of a running group after its disks were enlarged')
     .argument('<group>', 'the name of the group')
-    .option('--yes', 'restart the group without asking, if a mirror grows')
+    .option('-y, --yes', 'restart the group without asking, if a mirror grows')
     .addOption(durationOption('--timeout', 'how long to wait for that restart', '5min'))
     .option('--resource <name>', 'give the new space to this resource')
     .option(
@@ -582,7 +582,7 @@ function addDisk(disk: Command, act: Act): void {
     .action(act(() => import('./disks/disk-upkeep.ts'), 'formatDisk'));
   command(disk, 'prepare [group]', "create a group's partitions, LVM, LUKS and file systems")
     .requiredOption('-f, --file <file>', 'the file that defines the group, as for `apply`')
-    .option('--yes', 'create them; without this option, only show the plan')
+    .option('-y, --yes', 'create them; without this option, only show the plan')
     .option('--force', 'overwrite disks that hold data')
     .option('--node <name>', 'this node, for `per-node` values (default: the host name)')
     .action(act(() => import('./disks/disk-prepare.ts'), 'prepareDisks'));
@@ -607,11 +607,11 @@ function addMirror(mirror: Command, act: Act): void {
     .action(act(load, 'verify'));
   command(mirror, 'trust <group> <node>', 'let a stale leg serve; this may lose writes')
     .option('--incomplete', 'even if a copy to this leg has not ended')
-    .option('--yes', 'do not ask for confirmation')
+    .option('-y, --yes', 'do not ask for confirmation')
     .option(...resource)
     .action(act(load, 'trust'));
   command(mirror, 'delete <group>', "forget a stopped group's mirror, to create a new one")
-    .option('--yes', 'do not ask for confirmation')
+    .option('-y, --yes', 'do not ask for confirmation')
     .option(...resource)
     .action(act(load, 'deleteMirror'));
 }

@@ -36,6 +36,11 @@ export function lastHolderOf(state: ClusterState, node: NodeId): Tombstone | nul
   );
 }
 
+/** Whether the cluster has had a group of this name, and has none now. */
+export function isDeleted(state: ClusterState, group: GroupId): boolean {
+  return groupOf(state, group) === null && state.deleted.includes(group);
+}
+
 /**
  * Why the member must stay for its mirrors. Null: it need not. A member that is being replaced may go, because its leg
  * may have outlived its system. That leg is then stale until an operator trusts it.

@@ -11,6 +11,7 @@ import type { ClusterEvent, ClusterStatus, Daemon } from './api/operator.ts';
 import type { OperatorContext } from './context.ts';
 import type { Metrics } from './metrics/metrics.ts';
 import * as apply from './orders/apply.ts';
+import { afterFounding } from './orders/founding.ts';
 import * as groups from './orders/groups.ts';
 import * as grow from './orders/grow.ts';
 import * as leases from './orders/leases.ts';
@@ -44,11 +45,15 @@ export function createOperatorView(
   const sharedAnswers = new SharedAnswers();
   const context: OperatorContext = { runtime, version, issueToken, sharedAnswers };
   const direct = bound(context, questions);
+  const { whyTimeouts, ...immediate } = bound(
+    { ...direct, ...bound(context, { statusAbout }) },
+    derived,
+  );
   const listeners = new Set<(event: ClusterEvent) => void>();
   return {
     ...direct,
-    ...bound({ ...direct, ...bound(context, { statusAbout }) }, derived),
-    ...bound(context, ORDERS),
+    ...immediate,
+    ...afterFounding(runtime, { ...bound(context, ORDERS), whyTimeouts }),
     ownStatus: () => clusterStatus(runtime, version),
     metrics: () =>
       sharedAnswers.get('metrics', () =>

@@ -18,6 +18,14 @@ export type MoveQuestion = {
   readonly maxPreflightAgeMs: Millis;
 };
 
+/** Whether the group is on this node and stays there, or is on its way to it. A move then has nothing to order. */
+export function isAtOrBoundFor(state: ClusterState, group: GroupId, node: NodeId): boolean {
+  const known = groupOf(state, group);
+  if (known === null || modeOf(state, known) === 'standby') return false;
+  const isLeaving = known.phase === 'releasing' || known.owner === null;
+  return (isLeaving ? known.releaseTo : known.owner) === node;
+}
+
 /** `to` null: anywhere else. Answers where it would go. */
 export function canMove(
   { state, view, maxPreflightAgeMs }: MoveQuestion,

@@ -204,7 +204,7 @@ describe('a command', () => {
   );
 
   it('that is refused prints the problem as JSON where that is wanted', async () => {
-    const refusal = new HoldfastError('ALREADY_OWNER', { group: 'ledger' });
+    const refusal = new HoldfastError('IN_MAINTENANCE', { group: 'ledger' });
     here.daemon.refusal = refusal;
     const { code, stdout } = await ask('move', 'ledger', 'node2', '--json');
     expect(code).toBe(1);
@@ -380,7 +380,7 @@ describe('identity', () => {
     const again = await holdfast(['member', 'identity', '--data-directory', data, '--json']);
     expect(first).toMatchObject({ code: 0, stderr: '' });
     expect(first.stdout).toMatch(/^12D3KooW\w{44}\n$/);
-    expect(JSON.parse(again.stdout)).toEqual({ peerId: first.stdout.trim() });
+    expect(JSON.parse(again.stdout)).toEqual({ ok: true, peerId: first.stdout.trim() });
   });
 });
 

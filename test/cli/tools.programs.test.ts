@@ -132,6 +132,9 @@ describe('completion', () => {
     [['member', 'pro'], ['promote']],
     [['maintenance', '--group', ''], ['ledger']],
     [['timeline', '--sv'], ['--svg']],
+    [['recipe', 'postg'], ['postgresql']],
+    [['problems', 'NO_QUO'], ['NO_QUORUM']],
+    [['completion', 'f'], ['fish']],
     [['nonsense', 'x'], ['']],
   ])('bash offers for %j', (words, wanted) => {
     expect(offered(words)).toEqual(wanted);
@@ -159,6 +162,16 @@ describe('completion', () => {
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
     expect(stdout.split('\n')).toContain('ledger');
     expect(readFileSync(script, 'utf8')).toContain('timeline');
+  });
+
+  it.each([
+    ['recipe postg', 'postgresql'],
+    ['problems NO_QUO', 'NO_QUORUM'],
+  ])('fish completes `holdfast %s`', (typed, wanted) => {
+    const script = join(directory, 'script');
+    writeFileSync(script, completionScript(program, 'fish'));
+    const argv = ['-c', `source ${script}; complete -C "holdfast ${typed}"`];
+    expect(execFileSync('fish', argv, { encoding: 'utf8' })).toBe(`${wanted}\n`);
   });
 
   it('for a shell that there is not is refused', async () => {

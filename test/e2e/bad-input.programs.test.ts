@@ -64,9 +64,13 @@ describe('an operator', () => {
     expect(status).toBe(EXIT.refused);
   });
 
-  test('who moves a group to its owner is told so', async () => {
-    const { stderr } = await refusedMove(other, [GROUP, owner], 'ALREADY_OWNER');
-    expect(stderr).toContain(`${owner} owns ${GROUP}`);
+  test('who moves a group to its owner succeeds, but cannot drill that move', async () => {
+    const socket = ['--socket', cluster.config.socketOf(other)];
+    const moved = await holdfast(cluster, [...socket, 'move', GROUP, owner]);
+    expect(moved.status, moved.stderr).toBe(EXIT.ok);
+    expect(moved.stdout).toContain(`${GROUP} is already on ${owner}`);
+    const drilled = await holdfast(cluster, [...socket, 'group', 'drill', GROUP, owner, '--json']);
+    expect(problemIn(drilled.stdout).code).toBe('ALREADY_OWNER');
   });
 
   test('who moves a group that does not exist is told so', async () => {

@@ -85,7 +85,8 @@ function report(
       `The trace is from release ${[...versions].join(', ')}. This is release ${releaseVersion()}.`,
     );
   }
-  if (context.json) context.printJson({ events: steps, effects, crashes, difference });
+  if (context.json)
+    context.printJson({ ok: difference === null, events: steps, effects, crashes, difference });
   else context.print(lines);
   return difference === null ? EXIT.ok : EXIT.refused;
 }

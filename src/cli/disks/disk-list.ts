@@ -43,7 +43,7 @@ export async function diskList(context: CommandContext): Promise<ExitCode> {
   );
   // An operator copies the identity, so no cell wraps.
   const table = renderTable({ ...context.terminal, wraps: false }, HEAD, rows);
-  return printResult(context, { data: { disks, unanswered } }, [
+  return printResult(context, { ok: true, data: { disks, unanswered } }, [
     ...(rows.length > 0 ? table : ['found no SCSI or NVMe disk with an identity']),
     ...unanswered.map(({ node, problem }) => `the disks of ${node} are unknown: ${problem}`),
   ]);

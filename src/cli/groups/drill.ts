@@ -58,7 +58,10 @@ async function failOver(
   context: CommandContext,
   { group, to, budgets, limitMs }: Failover,
 ): Promise<Timeline> {
-  const { epoch } = await groupStatusOf(context, group);
+  const { epoch, owner } = await groupStatusOf(context, group);
+  // The move would succeed, and there would be nothing to measure.
+  if (to !== null && to === owner)
+    throw new HoldfastError('ALREADY_OWNER', { group, detail: `${to} owns ${group}` });
   // A drill leaves no location preference behind.
   await orderMove(
     context,

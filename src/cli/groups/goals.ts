@@ -303,7 +303,7 @@ export function mayMoveAfterCopy(
 export function legsLetMove(name: string, to: string | null): Goal {
   return goalOfGroup(name, (_status, group) => {
     const asked = group.candidates.filter(({ node }) => node === (to ?? node));
-    // If the group has failed over to `to` meanwhile, the next order says so.
+    // If the group has failed over to `to` meanwhile, the next order finds it there.
     if (asked.length === 0 || asked.some(({ code }) => code === null))
       return reached(name, `${name} can move`);
     const cause =

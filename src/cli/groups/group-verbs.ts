@@ -1,7 +1,7 @@
 /** `holdfast start`, `stop`, `restart` and `delete`. Each sends its command, and waits for the result. */
 
 import { groupsNeededBy } from '../../cluster/policy.ts';
-import { groupOf } from '../../cluster/queries.ts';
+import { groupOf, isDeleted } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import { revisionOf } from '../../cluster/wanted/revisions.ts';
 import { HoldfastError } from '../../lib/error.ts';
@@ -88,6 +88,12 @@ export async function deleteGroup(
   { yes = false, timeout }: { readonly yes?: boolean; readonly timeout: number },
 ): Promise<ExitCode> {
   const state = await stateOf(context);
+  if (isDeleted(state, group)) {
+    // The revision protects a group of this name that has been created meanwhile.
+    const absent = { group, revisions: { [group]: revisionOf(state, group) } };
+    const answer = await context.client.call('deleteGroup', absent);
+    return printResult(context, answer, [`${group} is already deleted`]);
+  }
   const known = groupOf(state, group);
   if (known === null) throw new HoldfastError('UNKNOWN_GROUP', { group });
   const dependents = dependentsTexts(

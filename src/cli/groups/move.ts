@@ -17,6 +17,10 @@ export async function move(
 ): Promise<ExitCode> {
   const answer = await orderMove(context, { group, to: node, locationPreferenceMs }, options);
   const { from, to } = answer.data;
+  if (from !== null && from === to) {
+    const results = await awaitResult(context, options, groupMoves(group, from, to), 0);
+    return printResult(context, answer, [`${group} is already on ${to}`, ...results]);
+  }
   const source = from === null ? '' : ` from ${from}`;
   const lines = options.wait
     ? [...(await awaitResult(context, options, groupMoves(group, from, to), 0))]

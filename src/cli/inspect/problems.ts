@@ -16,7 +16,7 @@ export async function problems(
   { markdown }: ProblemsOptions,
 ): Promise<ExitCode> {
   const codes = code === undefined ? CODES : [known(code.toUpperCase())];
-  if (context.json) context.printJson(codes.map(problemOf));
+  if (context.json) context.printJson({ ok: true, data: codes.map(problemOf) });
   else if (markdown === true) context.print([problemTable(codes)]);
   else context.print(codes.flatMap((listed) => renderProblem(context.terminal, listed)));
   return EXIT.ok;

@@ -4,11 +4,10 @@ import { HoldfastError } from '../../lib/error.ts';
 import { narrowed } from '../../operator/api/alerts.ts';
 import type { ClusterStatus } from '../../operator/api/operator.ts';
 import { type CommandContext, printResult, usage } from '../command.ts';
-import { namesIn } from '../completion.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { renderStatus } from '../render/status.ts';
 import { CHECK_LIMIT_MS, checkOf } from './check.ts';
-import { guessFor } from './guess-name.ts';
+import { guessFor, namesIn } from './guess-name.ts';
 
 type StatusOptions = Readonly<{
   current?: boolean;

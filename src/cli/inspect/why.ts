@@ -3,10 +3,9 @@
 import { HoldfastError, hasCode } from '../../lib/error.ts';
 import type { Answer, Explanation } from '../../operator/api/operator.ts';
 import { type CommandContext, printAnswer, statusOf } from '../command.ts';
-import { namesIn } from '../completion.ts';
 import type { ExitCode } from '../exit-codes.ts';
 import { renderWhy } from '../render/why.ts';
-import { guessFor } from './guess-name.ts';
+import { guessFor, namesIn } from './guess-name.ts';
 
 export async function why(context: CommandContext, subject: string): Promise<ExitCode> {
   return printAnswer(context, await explanationOf(context, subject), renderWhy);

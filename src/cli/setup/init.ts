@@ -3,7 +3,6 @@
  * nothing. `--start` starts the service. `--invite` prints a command and a token for each further machine.
  */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { foundedFileText, writeConfig } from '../../config/new-file.ts';
 import type { RequestOf } from '../../operator/api/operator.ts';
 import { type CommandContext, printResult, usage } from '../command.ts';
@@ -46,8 +45,6 @@ type Invited = {
 type Join = { readonly node: string; readonly command: string; readonly token: string };
 
 const INVITATION_MS = 3_600_000;
-const FOUNDING_TRIES = 100;
-const FOUNDING_PAUSE_MS = 100;
 
 /** @throws {HoldfastError} USAGE, what `new-node.ts` throws, and what the file is refused for. */
 export async function init(context: CommandContext, options: InitOptions): Promise<ExitCode> {
@@ -123,17 +120,9 @@ export async function begin(context: CommandContext, invited: readonly Invited[]
   return joins;
 }
 
-/** Retries until the first leader has committed the creation of the cluster. */
 async function invitation(context: CommandContext, { node, role }: Invited): Promise<string> {
   const request = { node, role, lifetimeMs: INVITATION_MS };
-  for (let left = FOUNDING_TRIES; ; left -= 1) {
-    try {
-      return (await context.client.call('invite', request)).data.token;
-    } catch (error) {
-      if (left === 0 || (error as { code?: unknown }).code !== 'NO_CLUSTER') throw error;
-      await sleep(FOUNDING_PAUSE_MS);
-    }
-  }
+  return (await context.client.call('invite', request)).data.token;
 }
 
 /** Ends with the command to type. `joins` is null if the daemon was not started. */

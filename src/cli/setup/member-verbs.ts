@@ -18,7 +18,8 @@ export async function setRole(
 ): Promise<ExitCode> {
   const answer = await context.client.call('setRole', { node, role, force });
   const { from, to } = answer.data;
-  const change = from === to ? `already has the role ${to}` : `${ROLE_TEXTS[to]} (was ${from})`;
+  const same = to === 'leaving' ? 'is already leaving, or has left' : `already has the role ${to}`;
+  const change = from === to ? same : `${ROLE_TEXTS[to]} (was ${from})`;
   const line = `${node} ${change}; \`holdfast members\` and \`holdfast watch\` show the progress`;
   return printResult(context, answer, [line]);
 }

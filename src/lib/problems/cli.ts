@@ -6,6 +6,11 @@ export const CLI = {
     cause: 'the command cannot write its output file',
     remedy: 'choose another path, or correct the permissions',
   },
+  OUTPUT_LOST: {
+    cause: 'the command cannot write to stdout, so its output is missing or incomplete',
+    remedy:
+      'free some space, or write elsewhere; a change that the command has made stays in effect',
+  },
   USAGE: {
     cause: 'the command line is invalid',
     remedy: 'see `holdfast --help`',

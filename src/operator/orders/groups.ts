@@ -3,12 +3,13 @@ import { dependentsOf } from '../../cluster/apply/edits.ts';
 import { servicesOf } from '../../cluster/data-past.ts';
 import { namesOf } from '../../cluster/dependencies.ts';
 import { isReplicated } from '../../cluster/mirror.ts';
-import { groupOf } from '../../cluster/queries.ts';
+import { groupOf, isDeleted } from '../../cluster/queries.ts';
 import type { GroupState } from '../../cluster/state.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
 import { HoldfastError, hasCode } from '../../lib/error.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
 import { canRestart, canStart, canStop } from '../../planner/group-verbs.ts';
+import { isAtOrBoundFor } from '../../planner/move.ts';
 import { withTiedGroups } from '../../planner/neighbours.ts';
 import { canMove } from '../../planner/planner.ts';
 import { maxPreflightAgeMs } from '../../planner/planner-input.ts';
@@ -21,12 +22,15 @@ import { compareFilesNow, holdersOfData, type NextStart, whyNoNextStart } from '
 import { currentState, forgetFailures, order, refusal } from './order.ts';
 import { refuseResourceRestart } from './unsafe-changes.ts';
 
+/** It can be repeated: a group that is on the named node, or on its way there, is left alone. */
 export const move: Operation<'move'> = async (
   { runtime },
   { group, to, locationPreferenceMs },
   by,
 ) => {
   const { driver, world } = runtime;
+  if (to !== null && (await needsNoMove(runtime, group, to)))
+    return await stay(runtime, group, to, by);
   const about = { group, to: to ?? 'any' };
   const known = groupOf(stateOf(runtime), group);
   if (known !== null)
@@ -97,7 +101,9 @@ export const restartGroup: Operation<'restartGroup'> = async ({ runtime }, { gro
 /** Stops the group first, and resolves when it is deleted. */
 export const deleteGroup: Operation<'deleteGroup'> = async (context, { group, revisions }, by) => {
   const { runtime } = context;
-  const may = canStop(await currentState(runtime), group);
+  const state = await currentState(runtime);
+  if (isDeleted(state, group)) return answer(runtime, null);
+  const may = canStop(state, group);
   if (!may.ok) throw refusal(may.error, { group });
   const wanted = { groups: [], gone: [group], capacities: {}, prune: false, revisions };
   await apply(context, { ...wanted, dryRun: false, yes: true }, by);
@@ -144,6 +150,22 @@ export const acceptData: Operation<'acceptData'> = (
     ...(collation !== undefined && { collationOf: collation }),
     by,
   });
+
+/** This answer commits nothing, so a majority must confirm the state that it rests on. */
+async function needsNoMove(runtime: Runtime, group: string, to: string): Promise<boolean> {
+  return (
+    isAtOrBoundFor(stateOf(runtime), group, to) &&
+    isAtOrBoundFor(await currentState(runtime), group, to)
+  );
+}
+
+async function stay(runtime: Runtime, group: string, to: string, by: string) {
+  const { owner: from = null, locationPreference } = groupOf(stateOf(runtime), group) ?? {};
+  // The preference of an earlier move would take the group away again.
+  if (locationPreference && locationPreference.node !== to)
+    await order(runtime, { kind: 'clear-location-preference', group, by });
+  return answer(runtime, { group, from, to });
+}
 
 /** A promotion first replays all WAL, so the primary must keep serving until little is left. */
 function refuseBacklog(runtime: Runtime, group: string): void {

@@ -10,12 +10,15 @@ import type { RequestOf } from '../api/operator.ts';
 import { answer, type Operation, READ_LIMIT_MS, stateOf, viewOf } from '../context.ts';
 import { refuseSecondNames } from './impossible-changes.ts';
 import { checkBeforeDrain } from './next-start.ts';
-import { forgetFailures, order, refusal } from './order.ts';
+import { currentState, forgetFailures, order, refusal } from './order.ts';
 
 export const setRole: Operation<'setRole'> = async ({ runtime }, { node, role, force }, by) => {
   const isCurrent = await runtime.confirmRead(READ_LIMIT_MS);
   if (!isCurrent)
     throw new HoldfastError('NO_QUORUM', { detail: 'the command has changed nothing' });
+  const isRemoved =
+    memberOf(stateOf(runtime), node) === null && lastHolderOf(stateOf(runtime), node) !== null;
+  if (role === 'leaving' && isRemoved) return answer(runtime, { node, from: role, to: role });
   const may = canSetRole(stateOf(runtime), aliveIn(viewOf(runtime)), node, role);
   if (!may.ok && !(force && may.error.code === 'WOULD_LOSE_QUORUM'))
     throw refusal(may.error, { node });
@@ -78,8 +81,19 @@ export const reboot: Operation<'reboot'> = async ({ runtime }, { node }, by) => 
   });
 };
 
-export const cancelReboot: Operation<'cancelReboot'> = ({ runtime }, { node }, by) =>
-  order(runtime, { kind: 'reboot', node, step: 'cancelled', bootId: '', detail: `by ${by}` });
+export const cancelReboot: Operation<'cancelReboot'> = async ({ runtime }, { node }, by) => {
+  const member = memberOf(await currentState(runtime), node);
+  // A reboot that has happened was not cancelled, so that order is still refused.
+  const isRepeated = member?.reboot === undefined && member?.lastReboot?.end === 'cancelled';
+  if (isRepeated) return answer(runtime, null);
+  return await order(runtime, {
+    kind: 'reboot',
+    node,
+    step: 'cancelled',
+    bootId: '',
+    detail: `by ${by}`,
+  });
+};
 
 export const cleanupNode: Operation<'cleanupNode'> = ({ runtime }, { node }, by) =>
   forgetFailures(runtime, { kind: 'node', node }, by);

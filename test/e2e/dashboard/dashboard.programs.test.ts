@@ -192,14 +192,7 @@ describe('the dashboard', () => {
   test('on the network, an account signs in, edits a group under its name, and signs out', async () => {
     const { path, socketOf, dataOf } = cluster.config;
     const place = ['--config', path, '--node', seenBy, '--data-directory', dataOf(seenBy)];
-    const argv = (...args: string[]) => [
-      HOLDFAST,
-      '--socket',
-      socketOf(seenBy),
-      'dashboard',
-      ...args,
-      ...place,
-    ];
+    const argv = (...args: string[]) => [HOLDFAST, 'dashboard', ...args, ...place];
     const output = execFileSync(
       process.execPath,
       argv('account', 'ada', '--define', GROUP),
@@ -208,7 +201,9 @@ describe('the dashboard', () => {
     const file = join(dirname(path), 'dashboard.yaml');
     const [address = ''] = await freeEndpoints(1);
     writeFileSync(file, readFileSync(file, 'utf8').replace('0.0.0.0:7443', address));
-    const service = spawn(process.execPath, argv('serve', '--json'));
+    const service = spawn(process.execPath, argv('serve', '--json'), {
+      env: { ...process.env, HOLDFAST_SOCKET: socketOf(seenBy) },
+    });
     onTestFinished(() => void service.kill('SIGKILL'));
     const remote = await browser.newPage({ ignoreHTTPSErrors: true });
     const press = (name: string) => remote.getByRole('button', { name, exact: true }).click();

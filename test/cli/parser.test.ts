@@ -1,0 +1,64 @@
+/** What the parser refuses, and how much it declares. No command runs here. */
+import type { Command } from 'commander';
+import { expect, it } from 'vitest';
+import { createParser, createProgram } from '../../src/cli/program.ts';
+
+const never = () => Promise.reject(new Error('no command runs here'));
+
+const treeOf = (command: Command): readonly Command[] => [
+  command,
+  ...command.commands.flatMap(treeOf),
+];
+
+function quietProgram(): Command {
+  const program = createProgram('0', never, never);
+  for (const command of treeOf(program)) command.configureOutput({ writeErr: () => {} });
+  return program;
+}
+
+it('no option of any command drops a value that it has been given', () => {
+  const refused: string[] = [];
+  for (const command of treeOf(quietProgram())) {
+    for (const option of command.options.filter(({ required }) => required)) {
+      const value = option.argChoices?.[0] ?? (option.flags.includes('duration') ? '1s' : '1');
+      const give = () => command.emit(`option:${option.name()}`, value);
+      give();
+      if (Array.isArray(command.getOptionValue(option.attributeName()))) {
+        give();
+        expect(command.getOptionValue(option.attributeName()), option.flags).toHaveLength(2);
+      } else {
+        expect(give, option.flags).toThrow(/takes one value/);
+        refused.push(`${command.name()} ${option.long}`);
+      }
+    }
+  }
+  expect(refused).toEqual(expect.arrayContaining(['holdfast --socket', 'prepare --file']));
+});
+
+it.each([
+  'disk prepare -f a --file=b',
+  'disk prepare -fa -fb',
+  '--because a stop web --because b',
+  'history --limit 1 --limit 2',
+])('`holdfast %s` is refused', (typed) => {
+  expect(() => quietProgram().parse(typed.split(' '), { from: 'user' })).toThrow(/takes one value/);
+});
+
+it('every --yes has -y', () => {
+  const options = treeOf(quietProgram()).flatMap((command) => command.options);
+  const shorts = options.filter(({ long }) => long === '--yes').map(({ short }) => short);
+  expect(new Set(shorts)).toEqual(new Set(['-y']));
+});
+
+function declaredFor(typed: string): readonly string[] {
+  const parser = createParser('0', never, never);
+  parser.parseOptions(typed.split(' '));
+  return parser.commands.map((command) => command.name());
+}
+
+it('a question declares few commands, and the help and an unknown word declare all', () => {
+  expect(declaredFor('--because move members')).toEqual(['status', 'members', 'groups', 'volumes']);
+  const all = quietProgram().commands.map((command) => command.name());
+  for (const typed of ['--help members', 'help move', 'membres'])
+    expect(declaredFor(typed)).toEqual(all);
+});
