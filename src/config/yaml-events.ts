@@ -3,6 +3,7 @@
  *
  * People close a list as they do in JSON, with the `]` below the beginning of its key. YAML 1.2 wants that line
  * indented by one more space, and so does the parser. It therefore gets a copy of the text that has these spaces.
+ * The copy also has spaces for the tabs between words, because inside brackets the parser takes those for indentation.
  * All offsets are translated back, so each value is still cut from the original.
  */
 import { EVENT_ID, type Event, parseEvents, YAMLException } from 'js-yaml';
@@ -18,10 +19,14 @@ export type ParserError = {
 
 /** A `]` or `}` that begins a line, except for the first line of a block scalar, which sets its indentation. */
 const CLOSING_BRACKET = /[\]}](?<=\n *.)(?<!\s[|>][-+\d]*(?:[ \t]+#.*|[ \t]*)\r?\n\s*.)/g;
+const BETWEEN_WORDS = /(?<=[^ \t\r\n])[ \t]+/g;
 
 export function eventsOf(text: string): Result<readonly Event[], ParserError> {
   const added: number[] = [];
-  const padded = text.replace(CLOSING_BRACKET, (bracket, offset: number) => {
+  const spaced = text.includes('\t')
+    ? text.replace(BETWEEN_WORDS, (blanks) => ' '.repeat(blanks.length))
+    : text;
+  const padded = spaced.replace(CLOSING_BRACKET, (bracket, offset: number) => {
     added.push(offset + added.length);
     return ` ${bracket}`;
   });

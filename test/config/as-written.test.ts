@@ -198,6 +198,7 @@ describe('a file', () => {
     'a:\n  b: [\n    x,\n  ]\n  c: {\n    d: e # f\n  }\n',
     'a: |\n  } first\n  f() {\n  }\nb: >-\n  [\n  ]\nc: "x\n  ] y"\n',
     'a: &a { z: 1, y: 2 }\nb: &b { y: 3, x: 4 }\nc: { w: 0, <<: [*a, *b], z: 5 }\n',
+    'a: { b:\t"c\td",\te: [f] }\t# g\n',
     '%YAML 1.2\n---\na: !!str 5\nb: !!int "5"\n"<<": c\n...\n',
     JSON.stringify({ a: [{ b: null }, '\u0001'] }, null, '\t'),
   ])('has the same values, in the same order, as for another parser: %#', (text) => {
