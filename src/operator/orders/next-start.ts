@@ -41,11 +41,18 @@ export function holdersOfData(definition: GroupDefinition): readonly string[] {
   return namesOf([...servicesOf(definition), ...containersOf(definition)]);
 }
 
+/** The file systems tell the owner that a new mount follows. */
+function restartedByMove(definition: GroupDefinition): readonly string[] {
+  const holders = holdersOfData(definition);
+  const mounts = definition.resources.filter(({ type }) => type === 'filesystem');
+  return holders.length === 0 ? [] : [...holders, ...namesOf(mounts)];
+}
+
 /** Null: no reason is known. */
 export async function whyNoNextStart(
   runtime: Runtime,
   group: GroupState,
-  { services = holdersOfData(group.definition), wanted }: NextStart = {},
+  { services = restartedByMove(group.definition), wanted }: NextStart = {},
 ): Promise<string | null> {
   const {
     owner,
