@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
-import { text } from 'node:stream/consumers';
+import { buffer } from 'node:stream/consumers';
 import { overridesOf } from '../config/environment.ts';
 import { loadConfig } from '../config/load.ts';
 import { certificateFor } from '../dashboard/certificate.ts';
@@ -14,6 +14,7 @@ import { Dashboard } from '../dashboard/server.ts';
 import { SettingsFile } from '../dashboard/settings.ts';
 import type { Connect } from '../dashboard/shared-daemon.ts';
 import { HoldfastError, messageOf } from '../lib/error.ts';
+import { textOf } from '../lib/text.ts';
 import { Client, operatorName } from '../operator/api/client.ts';
 import { type CommandContext, interruptible, printResult, usage } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
@@ -157,7 +158,7 @@ export async function account(context: CommandContext, name: string, options: Ac
 
 async function readPassword(): Promise<string> {
   if (process.stdin.isTTY) throw usage('--password-stdin reads from a pipe or a file');
-  const password = (await text(process.stdin)).replace(/\r?\n$/, '');
+  const password = textOf(await buffer(process.stdin), 'the password').replace(/\r?\n$/, '');
   const { least, most } = PASSWORD_LENGTH;
   if (password.length >= least && password.length <= most) return password;
   throw usage(`a password needs ${least} to ${most} characters`);

@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { z } from 'zod';
 import { decodeState, encodeState } from '../../cluster/codec.ts';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
+import { textOf } from '../../lib/text.ts';
 import { writeOutput } from '../../linux/host/trusted-path.ts';
 import type { Answer } from '../../operator/api/operator.ts';
 import { type ClusterSnapshot, type WhatIf, whatIf } from '../../operator/what-if/what-if.ts';
@@ -57,7 +58,7 @@ const saved = z.looseObject({
 /** @throws HoldfastError CONFIG_NOT_FOUND, CONFIG_INVALID: the file is not what `--save` wrote. */
 async function readSnapshot(file: string): Promise<Answer<ClusterSnapshot>> {
   try {
-    const answer = saved.parse(JSON.parse(await readFile(file, 'utf8'))) as unknown;
+    const answer = saved.parse(JSON.parse(textOf(await readFile(file), file))) as unknown;
     const kept = answer as Answer<ClusterSnapshot>;
     const checked = decodeState(encodeState(kept.data.state));
     if (!checked.ok) throw new Error(checked.error.detail);

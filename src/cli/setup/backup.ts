@@ -14,7 +14,8 @@ import { loadConfig } from '../../config/load.ts';
 import { readConfigText } from '../../config/source.ts';
 import { convertedBackup } from '../../conversion/index.ts';
 import { HoldfastError, hasCode, messageOf } from '../../lib/error.ts';
-import { pin, readPinned, replaceFile } from '../../linux/host/trusted-path.ts';
+import { textOf } from '../../lib/text.ts';
+import { pin, readPinnedBytes, replaceFile } from '../../linux/host/trusted-path.ts';
 import { type CommandContext, printResult, snapshotOf } from '../command.ts';
 
 const FORMAT = 'holdfast cluster backup 1';
@@ -77,8 +78,8 @@ export async function readBackup(file: string): Promise<Backup> {
   try {
     await using pinned = await pin(file, { followsUsersLinks: true });
     if (!pinned.facts.isFile()) throw new Error('it is not a regular file');
-    const text = await readPinned(pinned, Math.min(pinned.facts.size, MOST_BYTES));
-    const { format, sha256, content } = JSON.parse(text) ?? {};
+    const bytes = await readPinnedBytes(pinned, Math.min(pinned.facts.size, MOST_BYTES));
+    const { format, sha256, content } = JSON.parse(textOf(bytes, file)) ?? {};
     if (format !== FORMAT && format !== OLD_FORMAT)
       throw new Error(`its format is not "${FORMAT}"`);
     if (sha256 !== checksum(content ?? null)) throw new Error('its checksum is wrong');

@@ -6,32 +6,35 @@
  * Each function throws HoldfastError SECRET_FILE_EXPOSED, SECRET_FILE_UNREADABLE or PATH_NOT_TRUSTED.
  */
 import { HoldfastError } from '../../lib/error.ts';
+import { textOf } from '../../lib/text.ts';
 import { SingleFlight } from '../single-flight.ts';
 import { isOurs } from './path-walk.ts';
-import { type Pinned, pin, readPinned } from './trusted-path.ts';
+import { type Pinned, pin, readPinnedBytes } from './trusted-path.ts';
 
 const OTHERS = 0o077;
 const MAX_BYTES = 4_096;
 const MAX_TEXT_BYTES = 65_536;
 
-/** The only line, without blanks at its ends. */
+/** The only line, without blanks at its ends. @throws HoldfastError NOT_UTF8 too */
 export function readSecretFile(path: string): Promise<string> {
   return withSecret(path, async (file) => {
-    const text = fits(file, MAX_BYTES) ? (await readPinned(file, MAX_BYTES)).trim() : '';
+    const text = fits(file, MAX_BYTES)
+      ? textOf(await readPinnedBytes(file, MAX_BYTES), path).trim()
+      : '';
     if (text !== '' && !/[\0\r\n]/.test(text)) return text;
     return refuse(path, `expected a file with one line, of at most ${MAX_BYTES} bytes`);
   });
 }
 
-const texts = new SingleFlight<string>();
+const contents = new SingleFlight<Buffer>();
 
-/** All lines. */
-export function readSecretText(path: string): Promise<string> {
+/** The whole file. */
+export function readSecretBytes(path: string): Promise<Buffer> {
   const read = (file: Pinned) =>
     fits(file, MAX_TEXT_BYTES)
-      ? readPinned(file, MAX_TEXT_BYTES)
+      ? readPinnedBytes(file, MAX_TEXT_BYTES)
       : refuse(path, `expected a file of at most ${MAX_TEXT_BYTES} bytes`);
-  return texts.ask(path, () => withSecret(path, read));
+  return contents.ask(path, () => withSecret(path, read));
 }
 
 const checks = new SingleFlight<void>();

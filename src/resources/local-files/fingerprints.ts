@@ -7,9 +7,9 @@ import { createHash } from 'node:crypto';
 import type { Stats } from 'node:fs';
 import { join } from 'node:path';
 import { constants, open, readdir, stat } from '../../linux/files.ts';
-import { type Pinned, pin, readPinned, trustedPath } from '../../linux/host/trusted-path.ts';
+import { type Pinned, pin, readPinnedBytes, trustedPath } from '../../linux/host/trusted-path.ts';
 import { isWithin } from '../../linux/mounts.ts';
-import { variablesInText } from '../programs/environment-file.ts';
+import { parseEnvironment } from '../programs/environment-syntax.ts';
 import { type Listing, OF_PACKAGES } from './listing.ts';
 
 export type Fingerprint = {
@@ -107,11 +107,11 @@ function useOf({ environments, ofServices }: Listing, path: string): Use {
 
 async function digestOf(path: string, use: Use): Promise<string> {
   await using file = await pin(path, { followsUsersLinks: true });
-  const text = use === 'other' ? '' : await readPinned(file, MOST_TEXT_BYTES);
-  if (use === 'service' && TLS_FILE.test(text)) return NOT_COMPARED;
+  const bytes = use === 'other' ? Buffer.of() : await readPinnedBytes(file, MOST_TEXT_BYTES);
+  if (use === 'service' && TLS_FILE.test(bytes.toString())) return NOT_COMPARED;
   const hash = createHash('sha256');
-  const variables = use === 'environment' ? variablesInText(text) : null;
-  if (variables?.ok) hash.update(JSON.stringify(Object.entries(variables.value).sort()));
+  const parsed = use === 'environment' ? parseEnvironment(bytes) : null;
+  if (parsed?.fault === null) hash.update(JSON.stringify(Object.entries(parsed.variables).sort()));
   else if (file.facts.size > MOST_BYTES) hash.update(String(file.facts.size));
   else for await (const chunk of chunksOf(file)) hash.update(chunk);
   return hash.digest('hex');

@@ -28,7 +28,7 @@ import type { Teardown } from '../../linux/teardown.ts';
 import { type Action, keyOf } from '../base-agent.ts';
 import type { applicationSchema } from './application/manifest.ts';
 import { ApplicationRun } from './application-run.ts';
-import { readEnvironmentFile } from './environment-file.ts';
+import { type Occasion, readEnvironmentFile } from './environment-file.ts';
 import type { stepsSchema } from './steps/manifest.ts';
 
 /** The share of the start timeout that the lookup of a user may take. */
@@ -104,7 +104,11 @@ export class ProcessHomes {
   }
 
   /** A run in this home. `more` replaces variables of the definition and of its file. */
-  async newRun(action: Action<typeof stepsSchema | typeof applicationSchema>, more: Variables) {
+  async newRun(
+    action: Action<typeof stepsSchema | typeof applicationSchema>,
+    more: Variables,
+    occasion: Occasion = 'start',
+  ) {
     const { user, directory = null, environment } = action.parameters;
     const bound = { signal: action.signal, timeoutMs: action.startTimeoutMs * LOOKUP_SHARE };
     const [prefix, baseEnvironment] = await Promise.all([
@@ -117,7 +121,11 @@ export class ProcessHomes {
       logPath: this.logPath(action),
       logsPointer: logsPointer(action),
       directory,
-      environment: { ...variablesIn(environment), ...(await readEnvironmentFile(action)), ...more },
+      environment: {
+        ...variablesIn(environment),
+        ...(await readEnvironmentFile(action, occasion)),
+        ...more,
+      },
       baseEnvironment,
       prefix,
     });

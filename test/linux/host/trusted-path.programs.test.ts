@@ -3,7 +3,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, readdirSync, readFileSync, statSync, writeFileSync, writeSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
-import { readSecretText } from '../../../src/linux/host/secret-file.ts';
+import { readSecretBytes } from '../../../src/linux/host/secret-file.ts';
 import {
   createFile,
   exposedPart,
@@ -182,10 +182,10 @@ it('a read takes only the beginning of a huge file, and waits for no lease', asy
 it("a secret is read through a deployment's link, but not through a link to another secret", async () => {
   asNobody('mkdir home/v2; ln -s v2 home/current; ln -s ../etc home/a; ln -s ../etc/secret home/b');
   shell('umask 077; echo own > home/v2/secret; ln -s ../etc/secret home/granted');
-  expect(await readSecretText(`${top}/home/current/secret`)).toBe('own\n');
-  expect(await readSecretText(`${top}/home/granted`)).toBe('key\n');
+  expect(await readSecretBytes(`${top}/home/current/secret`)).toEqual(Buffer.from('own\n'));
+  expect(await readSecretBytes(`${top}/home/granted`)).toEqual(Buffer.from('key\n'));
   for (const path of ['a/secret', 'b'])
-    await expect(readSecretText(`${top}/home/${path}`)).rejects.toMatchObject(REFUSED);
+    await expect(readSecretBytes(`${top}/home/${path}`)).rejects.toMatchObject(REFUSED);
 });
 
 it.each(['ln -s ../etc/secret home/out', 'touch home/out', 'mkfifo home/out'])(

@@ -265,6 +265,14 @@ describe('a request that is refused does nothing:', () => {
     expect(daemon.asked).toEqual([]);
   });
 
+  it('a body in Latin-1', async () => {
+    await serve();
+    const body = Buffer.from('{"to":"büro"}', 'latin1');
+    const reply = await ask(socketPath, 'POST', move, { body });
+    expect(JSON.stringify(reply.json)).toContain('encoded in UTF-8');
+    expect(daemon.asked).toEqual([]);
+  });
+
   it('a body of another kind', async () => {
     await serve();
     const headers = { 'content-type': 'application/x-www-form-urlencoded' };

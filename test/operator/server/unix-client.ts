@@ -18,7 +18,7 @@ export async function ask(
   method: string,
   path: string,
   options: {
-    readonly body?: string;
+    readonly body?: string | Buffer;
     readonly headers?: Readonly<Record<string, string>>;
   } = {},
 ): Promise<Reply> {
@@ -50,7 +50,7 @@ export async function sendBytes(socketPath: string, bytes: string | Buffer): Pro
 }
 
 /** Sends a request on a connection of its own. Resolves when the head of the response has come. */
-export function respond(options: RequestOptions, body?: string): Promise<IncomingMessage> {
+export function respond(options: RequestOptions, body?: string | Buffer): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     request({ ...options, agent: false }, resolve)
       .on('error', reject)

@@ -8,7 +8,9 @@ import { afterEach, describe, expect, it } from 'vitest';
 import type { Parameter } from '../../../src/cluster/definition.ts';
 import { askAgent } from '../../../src/fencing/power/fence-agent.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
+import { readSecretFile } from '../../../src/linux/host/secret-file.ts';
 import { ApplicationAgent } from '../../../src/resources/programs/application/agent.ts';
+import { variablesText } from '../../../src/resources/programs/container/variables.ts';
 import { readEnvironmentFile } from '../../../src/resources/programs/environment-file.ts';
 import { faultsOf } from '../../../src/resources/programs/ocf/meta-data.ts';
 import { OcfProgram } from '../../../src/resources/programs/ocf/program.ts';
@@ -25,7 +27,7 @@ const context = contextOf();
 const app = (parameters: Readonly<Record<string, Parameter>>) =>
   resource('application', { command: ['sleep', '600'], directory, ...parameters });
 const withFile = app({ 'environment-file': path });
-const holding = (text: string, mode = 0o600): void => {
+const holding = (text: string | Buffer, mode = 0o600): void => {
   writeFileSync(path, text);
   chmodSync(path, mode);
 };
@@ -65,12 +67,8 @@ describe('an environment file', () => {
   });
 
   it.each([
-    ['no name', SECRET],
-    ['a blank before =', `PASSWORD =${SECRET}`],
     ['`export`', `export PASSWORD=${SECRET}`],
-    ['a backslash', `PASSWORD=${SECRET}\\`],
     ['a quote without end', `PASSWORD="${SECRET}`],
-    ['words behind a quote', `PASSWORD='${SECRET}' x`],
     ['a zero byte', `PASSWORD=${SECRET}\0`],
   ])('with %s is refused by its line, which is not repeated', async (_what, line) => {
     holding(`A=b\n${line}\n`);
@@ -78,6 +76,27 @@ describe('an environment file', () => {
     expect(outcome.code).toBe('ENVIRONMENT_FILE_INVALID');
     expect(outcome.detail).toContain(`line 2 of ${path}`);
     expect(outcome.detail).not.toContain(SECRET);
+  });
+
+  it('in Latin-1 refuses a start, but stops no program that runs', async () => {
+    holding('PASSWORD=good');
+    expect(await agent.start(withFile, context)).toMatchObject({ status: 0 });
+    holding(Buffer.from('PASSWORD=Paßwört', 'latin1'));
+    const later = new ApplicationAgent({ clock, logDirectory: directory });
+    const note = agent.note(withFile, context);
+    expect(await later.adopt(withFile, context, note)).toMatchObject({ status: 0 });
+    await later.stop(withFile, context);
+    expect(await later.start(withFile, context)).toMatchObject({
+      code: 'ENVIRONMENT_FILE_INVALID',
+      detail: `line 1 of ${path} is not encoded in UTF-8`,
+    });
+    await expect(readSecretFile(path)).rejects.toMatchObject({ code: 'NOT_UTF8' });
+  });
+
+  it('with a line break in a value is refused for an engine that would cut the value', async () => {
+    holding("KEY='one\ntwo'");
+    const container = { image: 'shop', engine: 'containerd', 'environment-file': path } as const;
+    await expect(variablesText(container)).rejects.toThrow(/KEY in .* has a line break/);
   });
 
   it('that others can read, or that is not there, makes a node ineligible and keeps it from starting', async () => {

@@ -27,7 +27,7 @@ import { FROZEN, failed, notRunning, outcomeOfError } from '../../outcome.ts';
 import type { ApplicationRun } from '../application-run.ts';
 import { BusySpells, isTrouble } from '../busy-spells.ts';
 import { launchBeforeAddresses } from '../early-start.ts';
-import { readEnvironmentFile } from '../environment-file.ts';
+import { type Occasion, readEnvironmentFile } from '../environment-file.ts';
 import { failoverEnvironment } from '../failover-environment.ts';
 import { type EndWaits, whileEndingWaits } from '../outside-waits.ts';
 import { OUTPUT_BYTES, ownMessage, tellsOfRecovery } from '../own-messages.ts';
@@ -132,7 +132,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
     // An earlier daemon may have moved it already.
     const main = processes.find(({ pid }) => pid === mainPid) ?? outside[0];
     if (main === undefined || this.runs(action)) return outside.length > 0;
-    const run = await this.#register(action);
+    const run = await this.#register(action, 'running');
     run.adopt({ pid: main.pid, startTicks: main.startTicks });
     run.isForeign = true;
     run.suspended = this.#homes.isFrozen(action);
@@ -251,7 +251,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
   protected override async onAdopt(action: ApplicationAction, note: unknown): Promise<Outcome> {
     const mark = noteSchema.safeParse(note).data;
     if (mark === undefined) return notRunning('the earlier daemon has not started it');
-    const run = await this.#register(action);
+    const run = await this.#register(action, 'running');
     run.adopt(mark);
     this.#quoting.noteServing(action);
     if (!run.isAlive())
@@ -380,10 +380,10 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
   async #open(action: ApplicationAction): Promise<ApplicationRun> {
     await this.#running.get(keyOf(action))?.end(action.stopTimeoutMs, action.signal); // its children may live on
     await this.#clear(action);
-    return await this.#register(action);
+    return await this.#register(action, 'start');
   }
 
-  async #register(action: ApplicationAction): Promise<ApplicationRun> {
+  async #register(action: ApplicationAction, occasion: Occasion): Promise<ApplicationRun> {
     const { start, 'pid-file': pidFile } = action.parameters;
     const key = keyOf(action);
     const cgroup = await this.#homes.make(action);
@@ -391,7 +391,7 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
       const what = 'Holdfast could not track a program in the background';
       throw new HoldfastError('CGROUP_FAILED', { what });
     }
-    const run = await this.#homes.newRun(action, this.variables(action));
+    const run = await this.#homes.newRun(action, this.variables(action), occasion);
     run.followsCrash = this.#withRestart(action).clean === false;
     this.#running.set(key, run);
     this.#past.set(key, { epoch: action.epoch, orderly: false });

@@ -31,7 +31,6 @@ import {
 } from '../../../linux/process/cgroup.ts';
 import { sendSignal } from '../../../linux/process/process.ts';
 import { isInstalled, run } from '../../../linux/process/run.ts';
-import { variablesIn } from '../../../linux/process/variables.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
 import { OK, type Outcome, type ResourceAgent } from '../../agent.ts';
 import { type Action, BaseAgent, type Changed } from '../../base-agent.ts';
@@ -39,7 +38,6 @@ import { besideContainers } from '../../container-volumes.ts';
 import { failed, noProgram } from '../../outcome.ts';
 import { reused } from '../../parameters.ts';
 import { ApplicationAgent } from '../application/agent.ts';
-import { readEnvironmentFile } from '../environment-file.ts';
 import type { ProcessHomeOptions } from '../process-home.ts';
 import { WIND_UP_MS } from '../start-progress.ts';
 import { DataWatch } from './data-watch.ts';
@@ -47,6 +45,7 @@ import { type Container, engineOf, STILL_REMOVING } from './engines.ts';
 import { ImageChoice } from './image-choice.ts';
 import { containerSchema } from './manifest.ts';
 import { makeCgroup, placeOf, writeFiles } from './place.ts';
+import { hasLineBreak, variablesText } from './variables.ts';
 
 type ContainerAction = Action<typeof containerSchema>;
 type Resource = Omit<ContainerAction, 'signal'>;
@@ -104,6 +103,7 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     const inhabited = isPopulated(cgroup) === true;
     const outcome = await this.#clients.preflight(this.#client(action), action);
     if (outcome.status !== 0) return outcome;
+    await variablesText(action.parameters);
     // Without a client, these are the frozen processes of a start that came too late.
     if (inhabited) await this.#seal(action);
     const image = await this.#images.check(action);
@@ -266,11 +266,10 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
     ]);
     if (typeof launch !== 'function') return launch;
     await abortable(checkVolumes(action), action.signal);
-    await writeFiles(place, {
-      ...variablesIn(action.parameters.environment),
-      ...(await readEnvironmentFile(action)),
-      ...this.#clients.variables(action),
-    });
+    await writeFiles(
+      place,
+      await variablesText(action.parameters, this.#clients.variables(action)),
+    );
     const image = await abortable(launch(action.signal), action.signal);
     action.signal.throwIfAborted();
     makeCgroup(place);
@@ -312,7 +311,13 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
       PASSED_ON.includes(key) && value !== undefined ? [[key, value] as const] : [],
     );
     const commands = { command: engine.run(container), stop: engine.stop(container) };
-    const parameters = { ...defaults, ...Object.fromEntries(passed), ...commands };
+    const environment = action.parameters.environment?.filter(hasLineBreak) ?? [];
+    const parameters = {
+      ...defaults,
+      ...Object.fromEntries(passed),
+      ...commands,
+      ...(environment.length > 0 && { environment }),
+    };
     return { ...action, parameters: reused(action.parameters, parameters) };
   }
 

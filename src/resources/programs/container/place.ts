@@ -12,7 +12,6 @@ import { HoldfastError } from '../../../lib/error.ts';
 import { mkdir, writeFile } from '../../../linux/files.ts';
 import { createCgroup, mountedHierarchy } from '../../../linux/process/cgroup.ts';
 import { limitTasks, PERCENT_FOR_ONE } from '../../../linux/process/task-limits.ts';
-import { assignments, type Variables } from '../../../linux/process/variables.ts';
 import { homeOf } from '../process-home.ts';
 
 const UNITS = '/run/systemd/system';
@@ -55,11 +54,11 @@ export function makeCgroup({ cgroup }: Place): void {
  *
  * @throws HoldfastError COMMAND_NOT_STARTED
  */
-export async function writeFiles(place: Place, variables: Variables): Promise<void> {
+export async function writeFiles(place: Place, variables: string): Promise<void> {
   try {
     if (existsSync(UNITS)) await writeFile(join(UNITS, place.slice), SLICE_UNIT);
     await mkdir(FILES, { recursive: true });
-    await writeFile(place.variablesFile, assignments(variables).join('\n'), { mode: 0o600 });
+    await writeFile(place.variablesFile, variables, { mode: 0o600 });
   } catch (cause) {
     throw new HoldfastError('COMMAND_NOT_STARTED', { reason: String(cause) }, { cause });
   }

@@ -17,7 +17,7 @@ import { type Action, BaseAgent, keyOf } from '../../base-agent.ts';
 import { FROZEN, failed, notRunning, outcomeOf } from '../../outcome.ts';
 import type { ApplicationRun } from '../application-run.ts';
 import { BusySpells, isTrouble } from '../busy-spells.ts';
-import { readEnvironmentFile } from '../environment-file.ts';
+import { type Occasion, readEnvironmentFile } from '../environment-file.ts';
 import { failoverEnvironment } from '../failover-environment.ts';
 import { type ProcessHomeOptions, ProcessHomes } from '../process-home.ts';
 import { processesOf, Quoting } from '../quoting.ts';
@@ -66,14 +66,14 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
 
   /** Lets the guardian learn the stop command before the start command runs. */
   protected override async onPrepare(action: StepsAction): Promise<Outcome> {
-    await this.#open(action);
+    await this.#open(action, 'start');
     // An earlier stop has failed, and an operator may have undone the start by hand since.
     if ((await this.#stage(action)) === 'done') await this.#note(action, 'begun');
     return OK;
   }
 
   protected async onStart(action: StepsAction): Promise<Outcome> {
-    const run = await this.#open(action);
+    const run = await this.#open(action, 'start');
     const processes = () => processesOf(run.surroundings.cgroup);
     return await this.#quoting.start(action, { processes }, (mayQuote) => {
       run.mayQuote = mayQuote;
@@ -162,10 +162,10 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
   }
 
   /** The run that lasts until the stop. Makes its cgroup again if a kill has removed it. */
-  async #open(action: StepsAction): Promise<ApplicationRun> {
+  async #open(action: StepsAction, occasion: Occasion = 'running'): Promise<ApplicationRun> {
     await this.#homes.make(action);
     const known = this.#runs.get(keyOf(action));
-    const run = known ?? (await this.#homes.newRun(action, failoverEnvironment(action)));
+    const run = known ?? (await this.#homes.newRun(action, failoverEnvironment(action), occasion));
     this.#runs.set(keyOf(action), run);
     return run;
   }
