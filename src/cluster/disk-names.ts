@@ -8,6 +8,7 @@
  */
 
 import type { DiskIdentity } from '../lib/disk-identity.ts';
+import { isSameIdentity } from '../lib/identity-spelling.ts';
 import type { GroupId } from '../lib/ids.ts';
 import { type Claim, holderText, isSameHolder } from './claims/claims.ts';
 import { KINDS } from './claims/kinds.ts';
@@ -62,7 +63,8 @@ export function faultOfDiskUse(
   disk: DiskIdentity,
 ): string | null {
   if (disk.wwid === disk.former) return null;
-  const other = use.name === disk.wwid ? disk.former : disk.wwid;
+  const isWwid = use.name !== disk.former && isSameIdentity(use.name, disk.wwid);
+  const other = isWwid ? disk.former : disk.wwid;
   // An older member would not find the disk, and would give it to a group that has the former name.
   if (state.level < WWID_LEVEL && other === disk.former)
     return `a member of an older release knows the disk only as ${other}`;

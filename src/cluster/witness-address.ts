@@ -1,4 +1,5 @@
 /** Where a witness is: `disk:IDENTITY`, or `HOST:PORT/KEY` with the public key of a network witness. */
+import { isSameIdentity, usualIdentity } from '../lib/identity-spelling.ts';
 
 export type WitnessAddress =
   /** `disk` is an identity, or a stable link such as /dev/disk/by-id/…. /dev/sda may change at each boot. */
@@ -26,6 +27,20 @@ export function parseWitnessAddress(text: string): WitnessAddress | null {
   const [, v6, host = v6, port, key = null] = NETWORK.exec(text) ?? [];
   if (host === undefined || host === 'disk' || Number(port) > 65_535) return null;
   return { kind: 'network', host, port: Number(port), key };
+}
+
+/** For what an operator writes. An identity gets its usual spelling, and any other text stays, also a link to a disk. */
+export function usualWitness(text: string): string {
+  const [, disk] = /^disk:([^/].*)$/i.exec(text) ?? [];
+  const identity = disk === undefined ? null : usualIdentity(disk);
+  return identity === null ? text : `disk:${identity}`;
+}
+
+/** Whether two addresses differ at most in the spelling of the disk's identity. */
+export function isSameWitness(a: string, b: string): boolean {
+  const [first, second] = [a, b].map((text) => parseWitnessAddress(text));
+  if (first?.kind !== 'disk' || second?.kind !== 'disk') return a === b;
+  return isSameIdentity(first.disk, second.disk);
 }
 
 /** A cluster accepts only an address that names the witness beyond doubt. */

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { memberNumberSchema, revisionSchema } from '../cluster/definition.ts';
-import { isWitnessAddress, WITNESS_RULE } from '../cluster/witness-address.ts';
+import { isWitnessAddress, usualWitness, WITNESS_RULE } from '../cluster/witness-address.ts';
 import { volumeOptions } from '../resources/storage/mount-options.ts';
 import { mountPoint } from '../resources/storage/values.ts';
 import {
@@ -32,7 +32,11 @@ export const fileSchema = z.strictObject({
   notifications: items.default([]),
   interconnects: z.array(name),
   members: items.min(1, 'expected at least one member'),
-  witness: z.string(WITNESS_RULE).refine(isWitnessAddress, WITNESS_RULE).optional(),
+  witness: z
+    .string(WITNESS_RULE)
+    .overwrite(usualWitness)
+    .refine(isWitnessAddress, WITNESS_RULE)
+    .optional(),
   volumes: items.optional(),
   groups: items.default([]),
   invited: z.boolean().default(false),

@@ -3,6 +3,7 @@
  * definitions still have that name. So a disk answers to exactly two names, and never to any further designator.
  * `linux/disk/identity.ts` derives them.
  */
+import { isSameIdentity } from './identity-spelling.ts';
 
 export type DiskIdentity = {
   /** As Linux writes it, without blanks at its end. It is `former` if Linux has none that a definition can hold. */
@@ -12,7 +13,7 @@ export type DiskIdentity = {
 };
 
 export function answersTo(disk: DiskIdentity, name: string): boolean {
-  return name === disk.wwid || name === disk.former;
+  return isSameIdentity(name, disk.wwid) || isSameIdentity(name, disk.former);
 }
 
 /**

@@ -6,6 +6,7 @@ import type { ClusterState } from '../../cluster/state.ts';
 import { allVolumes } from '../../cluster/volume-queries.ts';
 import { parseWitnessAddress } from '../../cluster/witness-address.ts';
 import { hasCode } from '../../lib/error.ts';
+import { isSameIdentity } from '../../lib/identity-spelling.ts';
 import { HIDDEN } from '../../lib/secrets.ts';
 import { sizeText } from '../../lib/size.ts';
 import { listDisks } from '../../linux/disk/known-disks.ts';
@@ -84,12 +85,11 @@ function usersIn(state: ClusterState): readonly User[] {
  * `disk` has the names of one disk.
  * Null: unknown. A disk must not look free while a user's identity is hidden, or is only a device.
  */
-function usersOf(
-  disk: readonly unknown[],
-  users: readonly User[] | null,
-): readonly string[] | null {
+function usersOf(disk: readonly string[], users: readonly User[] | null): readonly string[] | null {
   if (users === null) return null;
-  const names = users.filter(({ identity }) => disk.includes(identity)).map(({ name }) => name);
+  const names = users
+    .filter(({ identity }) => disk.some((name) => isSameIdentity(name, String(identity))))
+    .map(({ name }) => name);
   const isKnown = ({ identity }: User) =>
     typeof identity === 'string' && identity !== HIDDEN && !identity.startsWith('/');
   return names.length > 0 || users.every(isKnown) ? [...new Set(names)] : null;

@@ -1,5 +1,5 @@
 /** The commands about a witness: run one, test a disk for one, and give a cluster one. */
-import { parseWitnessAddress } from '../../cluster/witness-address.ts';
+import { parseWitnessAddress, usualWitness } from '../../cluster/witness-address.ts';
 import { verifyWitnessDisk, type WitnessDisk } from '../../daemon/witness/io/disk/verify.ts';
 import { witnessArgv } from '../../daemon/witness/io/network/argv.ts';
 import { admit, askForKey } from '../../daemon/witness/io/network/network-witness.ts';
@@ -74,7 +74,11 @@ export async function verifyWitness(context: CommandContext, disk: string): Prom
  * Tries the witness from this machine. Returns its address, with the key of a network witness.
  * @throws HoldfastError USAGE, DISK_NOT_FOUND, WITNESS_*
  */
-export async function testedAddress(text: string, { mustBeBlank = false } = {}): Promise<string> {
+export async function testedAddress(
+  written: string,
+  { mustBeBlank = false } = {},
+): Promise<string> {
+  const text = usualWitness(written);
   const address = parseWitnessAddress(text);
   if (address === null) {
     throw usage(`a witness is disk:IDENTITY or HOST:PORT, not ${text}`);

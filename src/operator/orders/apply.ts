@@ -11,6 +11,7 @@ import {
   withGuard,
 } from '../../cluster/wanted/revisions.ts';
 import { type Change, changesFor } from '../../cluster/wanted/wanted.ts';
+import { withKeptIdentity } from '../../config/kept-identity.ts';
 import { withKeptSyncOption } from '../../config/kept-sync.ts';
 import { shownEntry, shownFile, shownNames } from '../../config/shown.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
@@ -47,10 +48,19 @@ type Guarded = Pick<RequestOf<'apply'>, 'revisions' | 'dryRun'>;
 export const apply: Operation<'apply'> = async (context, request, by) => {
   const concernsAny = request.groups.length + request.gone.length > 0 || request.volumes;
   if (concernsAny || request.prune) await catchUp(context.runtime, request);
-  const groups = request.groups.map((wanted) =>
-    withKeptSyncOption(wanted, groupOf(stateOf(context.runtime), wanted.group)?.definition),
-  );
-  return await applyExactly(context, { ...request, groups }, by);
+  const state = stateOf(context.runtime);
+  const groups = request.groups.map((wanted) => {
+    const committed = groupOf(state, wanted.group)?.definition;
+    const resources = wanted.resources.map((resource) =>
+      withKeptIdentity(resource, committed?.resources ?? []),
+    );
+    return withKeptSyncOption({ ...wanted, resources }, committed);
+  });
+  const volumes = request.volumes?.map((wanted) => {
+    const committed = volumeOf(state, wanted.volume)?.definition.disk;
+    return { ...wanted, disk: withKeptIdentity(wanted.disk, committed ? [committed] : []) };
+  });
+  return await applyExactly(context, { ...request, groups, ...(volumes && { volumes }) }, by);
 };
 
 /** It is no GET, because a read-only user may see neither the values nor a digest of them. */

@@ -1,6 +1,6 @@
 /** The orders for the members of the cluster: their roles, reboots and invitations, and the witness. */
 import { lastHolderOf, memberOf, membersInOrder } from '../../cluster/queries.ts';
-import { isWitnessAddress } from '../../cluster/witness-address.ts';
+import { isSameWitness, isWitnessAddress, usualWitness } from '../../cluster/witness-address.ts';
 import { aliveIn } from '../../daemon/members/membership-reconciler.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
 import { HoldfastError } from '../../lib/error.ts';
@@ -27,9 +27,13 @@ export const setRole: Operation<'setRole'> = async ({ runtime }, { node, role, f
   return answer(runtime, { node, from, to: role });
 };
 
-export const setWitness: Operation<'setWitness'> = async (context, { address }, by) => {
+export const setWitness: Operation<'setWitness'> = async (context, request, by) => {
   const { runtime } = context;
   const { driver, witness } = runtime;
+  const present = driver.replica.state.witness;
+  const wanted = request.address && usualWitness(request.address);
+  // The address is part of the voter's name, so another spelling would replace the voter.
+  const address = wanted && present && isSameWitness(wanted, present) ? present : wanted;
   const command = { kind: 'set-witness', address, by } as const;
   await refuseSecondNames(context, [command]);
   // The old witness stops voting before the new one begins. So a useless one would cost the redundancy.

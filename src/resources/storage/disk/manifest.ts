@@ -1,15 +1,23 @@
 /** The parameters of a `disk`. `docs/resources.md` explains them. */
 import { z } from 'zod';
+import { usualIdentity } from '../../../lib/identity-spelling.ts';
 import { type Form, type Manifest, seconds } from '../../manifest.ts';
 import { parsed, words } from '../../values.ts';
 
 const IDENTITY = 'the identity (naa.6001405…) that `holdfast disk list` prints';
 
-/** See `linux/disk/identity.ts`; `t10.…` has spaces. A device name is refused, because it can change at each boot. */
-const identity = parsed((value) => {
-  const found = typeof value === 'string' ? value.trim() : '';
-  return /^[\x20-\x7e]{1,255}$/.test(found) && !found.startsWith('/') ? found : null;
-}, `${IDENTITY}, never a device name`);
+/** A device name is refused, because it can change at each boot. YAML takes some identities for numbers. */
+const identity = parsed(
+  (value) => (typeof value === 'object' ? null : usualIdentity(String(value))),
+  `${IDENTITY}, or the same WWID as udev or multipath writes it, never a device name`,
+  { type: ['string', 'number'] },
+);
+
+/** The records of a disk go by the text in the log, which may be from an earlier release. So it stays as it is. */
+const committedIdentity = z
+  .string()
+  .trim()
+  .regex(/^[ -.0-~][ -~]{0,254}$/, `expected ${IDENTITY}`);
 
 /** SPC-4 numbers. Types 7 and 8 are left out: they make every registrant a holder. */
 const RESERVATION_TYPES: Readonly<Record<string, 1 | 3 | 5 | 6>> = {
@@ -71,6 +79,10 @@ export const diskSchema = z
     }
     for (const why of device.flatMap((path) => whyNoWholeDisk(path) ?? [])) refuse('device', why);
   });
+
+export const committedDiskSchema = diskSchema.safeExtend({
+  identity: committedIdentity.optional(),
+});
 
 /** All members of a volume register, so the type of its reservation is fixed. */
 export const volumeDiskSchema = z

@@ -5,7 +5,7 @@ import { isEmulated } from '../../../fencing/devices/emulated/address.ts';
 import { type ReservationType, registrantsWrite } from '../../../fencing/fence-device.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import { failure, type Result, success } from '../../../lib/result.ts';
-import { diskSchema } from './manifest.ts';
+import { committedDiskSchema } from './manifest.ts';
 
 export type DiskParameters = {
   /** Such as `naa.6001405…`; null only for emulated disks. */
@@ -25,7 +25,7 @@ export type ParameterProblem = { readonly code: 'DISK_PARAMETER_INVALID'; readon
 export function diskParameters(
   definition: ResourceDefinition,
 ): Result<DiskParameters, ParameterProblem> {
-  const { data: given, error } = diskSchema.safeParse(definition.parameters);
+  const { data: given, error } = committedDiskSchema.safeParse(definition.parameters);
   if (error !== undefined) {
     const problems = error.issues.map(({ path, message }) => [...path, message].join(': '));
     return failure({ code: 'DISK_PARAMETER_INVALID', detail: problems.join('; ') });
