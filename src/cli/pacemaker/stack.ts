@@ -1,5 +1,6 @@
 /** Derives the layers of storage from the name of a device. The CIB holds no more about them than that name. */
 import { hash } from 'node:crypto';
+import { usualIdentity } from '../../lib/identity-spelling.ts';
 import type { Primitive } from './cib.ts';
 import type { Mirrors } from './drbd.ts';
 import type { Values } from './element.ts';
@@ -10,7 +11,6 @@ const MAPPED_VOLUME = /^\/dev\/mapper\/((?:[^-]|--)+)-(?!part\d+$)((?:[^-]|--)+)
 const VOLUME = /^\/dev\/(?!mapper\/|drbd\/)([^/]+)\/([^/]+)$/;
 const PARTITION =
   /^(.*)-part(\d+)$|^(\/dev\/.*(?:[shv]d[a-z]+|mpath[a-z]+))(\d+)$|^(\/dev\/.*\d)p(\d+)$/;
-const WWN = /\/(?:wwn-0x|scsi-3|dm-uuid-mpath-3|dm-name-3|mapper\/3)([0-9a-f]{16}|[0-9a-f]{32})$/;
 
 export function logicalVolumeOf(
   device: string,
@@ -41,10 +41,9 @@ export function stackOf(
   if (mirror) return { stack: [mirror] };
   const [, whole = device, number] = PARTITION.exec(device)?.filter(Boolean) ?? [];
   const name = nameFor(`disk-${whole.split('/').at(-1)}`);
-  const wwn = WWN.exec(whole)?.[1];
-  const identity = wwn
-    ? `naa.${wwn}`
-    : new Blank(`the identity of ${whole}, from \`holdfast disk list\``, sampleIdentity(name));
+  const identity =
+    usualIdentity(whole) ??
+    new Blank(`the identity of ${whole}, from \`holdfast disk list\``, sampleIdentity(name));
   const disk = diskOf(name, identity);
   if (number === undefined) return { stack: [disk] };
   const parameters = { disk: name, number: Number(number) };

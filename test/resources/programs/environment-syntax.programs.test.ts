@@ -11,7 +11,7 @@ import { SYSTEMD } from '../../tools/sandbox/needs.ts';
 import { provide } from '../../tools/sandbox/packages.ts';
 import { scratch } from '../../tools/scratch.ts';
 
-const FILES = 20_000;
+const FILES = 4_000;
 const PIECES = ['\nA=', '\nB=', '\r\n C =', '\n', '\r', ...`ab=ö$\`#; \t  \\\\''""`];
 /** Before release 254, systemd continued such a comment. */
 const CONTINUED_COMMENT = /[#;].*\\[\r\n]/;
@@ -46,4 +46,4 @@ it('a random file gives the variables that systemd gives, unless it is refused',
     compared += 1;
   }
   expect(compared).toBeGreaterThan(FILES / 2);
-}, 120_000);
+}, 14_000);

@@ -45,7 +45,7 @@ import { type Container, engineOf, STILL_REMOVING } from './engines.ts';
 import { ImageChoice } from './image-choice.ts';
 import { containerSchema } from './manifest.ts';
 import { makeCgroup, placeOf, writeFiles } from './place.ts';
-import { hasLineBreak, variablesText } from './variables.ts';
+import { variablesText } from './variables.ts';
 
 type ContainerAction = Action<typeof containerSchema>;
 type Resource = Omit<ContainerAction, 'signal'>;
@@ -311,13 +311,7 @@ export class ContainerAgent extends BaseAgent<typeof containerSchema> {
       PASSED_ON.includes(key) && value !== undefined ? [[key, value] as const] : [],
     );
     const commands = { command: engine.run(container), stop: engine.stop(container) };
-    const environment = action.parameters.environment?.filter(hasLineBreak) ?? [];
-    const parameters = {
-      ...defaults,
-      ...Object.fromEntries(passed),
-      ...commands,
-      ...(environment.length > 0 && { environment }),
-    };
+    const parameters = { ...defaults, ...Object.fromEntries(passed), ...commands };
     return { ...action, parameters: reused(action.parameters, parameters) };
   }
 

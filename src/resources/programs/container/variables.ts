@@ -1,6 +1,7 @@
 /**
  * Writes a container's variables in the form of the engine's `--env-file`, which has one line for each. For a value
- * with a line break, the file has only the name. Podman and Docker then take the value from their own environment.
+ * with a line break, the file has only the name. Podman and Docker then take the value from their own environment,
+ * which has the variables of the `environment-file`. The schema allows no line break in `environment`.
  *
  * Reference: podman-run(1) and docker-run(1), `--env-file`.
  */
@@ -9,7 +10,7 @@ import { assignments, type Variables, variablesIn } from '../../../linux/process
 import { readEnvironmentFile } from '../environment-file.ts';
 import type { ContainerParameters } from './engines.ts';
 
-export const hasLineBreak = (text: string): boolean => /[\r\n]/.test(text);
+const hasLineBreak = (text: string): boolean => /[\r\n]/.test(text);
 
 /**
  * @param own Holdfast's variables, which replace the others
