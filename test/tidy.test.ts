@@ -364,7 +364,7 @@ const FOR_PEOPLE: readonly string[] = [
   'operator/orders/stale-changes.ts',
   'operator/status/derived-questions.ts',
   'operator/status/newest-entries.ts',
-  ...['observe', 'status', 'volume-status', 'why-not-served'].map(
+  ...['observe', 'group-status', 'volume-status', 'why-not-served'].map(
     (name) => `operator/status/${name}.ts`,
   ),
 ];

@@ -45,12 +45,13 @@ export async function completion(
 
 /** The hidden command that the scripts call. It prints one name a line, or nothing if no daemon answers. */
 export async function completeNames(context: CommandContext, kind: string): Promise<ExitCode> {
-  const names = await statusOf(context).then(
-    ({ data }) => namesIn(data, kind),
-    () => [],
-  );
-  context.print(names);
+  context.print(await askForNames(context, kind).catch(() => []));
   return EXIT.ok;
+}
+
+async function askForNames(context: CommandContext, kind: string): Promise<readonly string[]> {
+  if (kind !== 'nodes') return namesIn((await statusOf(context)).data, kind);
+  return namesIn({ members: (await context.client.call('members', {})).data, groups: [] }, kind);
 }
 
 export function completionScript(program: Command, shell: Shell): string {

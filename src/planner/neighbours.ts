@@ -4,6 +4,7 @@ import { groupOf, memberOf } from '../cluster/queries.ts';
 import { hasOnlyReadReplicas } from '../cluster/read-replica.ts';
 import type { ClusterState, GroupState } from '../cluster/state.ts';
 import type { GroupId, NodeId } from '../lib/ids.ts';
+import { onceForEach } from '../lib/map.ts';
 import type { ProblemCode } from '../lib/problems.ts';
 
 export type Objection = { readonly code: ProblemCode; readonly why: string };
@@ -76,20 +77,38 @@ function objectionOfCapacity(
   for (const [kind, wanted] of Object.entries(policyOf(group.definition).uses)) {
     const amount = Object.hasOwn(capacity, kind) ? capacity[kind] : undefined;
     if (amount === undefined) continue;
-    const { group: name } = group.definition;
-    const others = [...groupsAt(state, node).values()].filter(
-      (other) => other.definition.group !== name && !leaving.includes(other),
-    );
-    const used = others.reduce(
-      (sum, other) => sum + (policyOf(other.definition).uses[kind] ?? 0),
-      0,
-    );
+    const used = usedOf(kind, groupsAt(state, node), { except: group, leaving });
     if (used + wanted > amount) {
       const why = `not enough ${kind}: ${Math.max(0, amount - used)} of ${amount} left, ${wanted} needed`;
       return { code: 'CAPACITY_EXCEEDED', why };
     }
   }
   return null;
+}
+
+type Groups = ReadonlyMap<GroupId, GroupState>;
+
+const totalsOf = onceForEach((_there: Groups) => new Map<string, number>());
+
+/** A status asks this for each group and each node, so the sum of all groups on a node is kept. */
+function usedOf(
+  kind: string,
+  there: Groups,
+  { except, leaving }: { readonly except: GroupState; readonly leaving: readonly GroupState[] },
+): number {
+  const own = there.get(except.definition.group);
+  const sum = (): number => {
+    let used = 0;
+    for (const other of there.values()) {
+      if (other !== own && !leaving.includes(other))
+        used += policyOf(other.definition).uses[kind] ?? 0;
+    }
+    return used;
+  };
+  // To subtract from the total would round fractions differently.
+  return own === undefined && leaving.length === 0
+    ? totalsOf(there).getOrInsertComputed(kind, sum)
+    : sum();
 }
 
 /** How many other groups the node carries, or is to carry. */

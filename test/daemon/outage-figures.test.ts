@@ -73,7 +73,7 @@ describe('the estimate of a failover', () => {
   }
 
   it('is missing for an application that gives none', async () => {
-    expect((await serving()).status().groups[0]).not.toHaveProperty('failoverEstimate');
+    expect((await serving()).status().groups[0]?.failoverEstimate).toBeUndefined();
   });
 
   it('is missing while no other node can take the group', async () => {

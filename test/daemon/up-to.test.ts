@@ -61,7 +61,7 @@ it('starts the whole group on that node when it is set online', async () => {
   await upToData();
   submit({ kind: 'set-mode', subject: { kind: 'group', group: 'g' }, mode: 'online', by: 'test' });
   await until(() => cluster.serving() === 'node1' && group().served);
-  expect(group()).not.toHaveProperty('upTo');
+  expect(group().upTo).toBeUndefined();
 });
 
 it('leaves it alone when the operator unmounts', async () => {

@@ -5,7 +5,7 @@ import type { ClusterStatus } from '../../operator/api/operator.ts';
 
 /** `kind`: groups, resources, volumes, definitions, nodes or all. */
 export function namesIn(
-  { groups, members, volumes = [] }: ClusterStatus,
+  { groups, members, volumes = [] }: Pick<ClusterStatus, 'groups' | 'members' | 'volumes'>,
   kind: string,
 ): readonly string[] {
   const ofGroups = groups.map(({ group }) => group);

@@ -53,7 +53,7 @@ export function show(region: Element, ...wanted: readonly Child[]): void {
 /** One child of a region. `isCounting`: its text changes as time passes, so it matters also out of sight. */
 export type Row = Readonly<{ isCounting: boolean; view(): HTMLElement }>;
 
-/** Like `show`, for a region that has these rows already. It builds only the rows in the window, and those that count. */
+/** Updates a region that has these rows already. It builds only the rows in the window, and those that count. */
 export function showInSight(region: Element, rows: readonly Row[]): void {
   const isInSight = (element: Element): boolean => {
     const { top, bottom } = element.getBoundingClientRect();

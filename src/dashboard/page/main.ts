@@ -69,7 +69,7 @@ function drawNodes(shown: Facts): void {
   show(byId('nodes'), ...nodesView(shown, latencies, byId('nodes').clientWidth));
 }
 
-/** The bars move with the axis. With hundreds of groups, moving those out of sight would take most of the page's time. */
+/** The bars move with the axis. With many groups, those out of sight would take most of the page's time. */
 function moveBars(): void {
   if (facts !== null && trouble === null) showInSight(byId('owners'), ownerRows(facts, 0));
 }

@@ -8,10 +8,11 @@ import { digestOf } from '../api/status-digest.ts';
 import { answer, askNode, type Operation, stateOf, viewOf } from '../context.ts';
 import { outagesByEpoch } from '../explain/periods.ts';
 import { encryptionTrials } from './encryption-trials.ts';
+import { groupStatuses } from './group-status.ts';
 import { newestEntries } from './newest-entries.ts';
 import { notificationTrials } from './notification-trials.ts';
 import { labelled, read } from './read.ts';
-import { clusterStatus, groupStatuses, memberStatuses, volumesOf } from './status.ts';
+import { clusterStatus, memberStatuses, volumesOf } from './status.ts';
 import { witnessStatus } from './witness-status.ts';
 
 export const status: Operation<'status'> = (context, { current }) =>
@@ -35,14 +36,18 @@ export const statusDigest: Operation<'statusDigest'> = ({ runtime, version, shar
   });
 
 export const timelines: Operation<'timelines'> = async ({ runtime }, { group }) => {
-  const outages = outagesByEpoch(stateOf(runtime).history);
-  const all = timelinesIn(stateOf(runtime).history, { volumes: true }).map((timeline) => {
+  const { history } = stateOf(runtime);
+  const outages = outagesByEpoch(history);
+  const entries = history.filter(
+    (entry) => group === undefined || (entry.volume ?? entry.group) === group,
+  );
+  const all = timelinesIn(entries, { volumes: true }).map((timeline) => {
     const definition = groupOf(stateOf(runtime), timeline.group)?.definition;
     const budgets = definition === undefined ? {} : policyOf(definition).budgetsMs;
     const outage = outages.get(timeline.epoch);
     return { ...timeline, ...(outage && { outage }), overruns: overruns(timeline, budgets) };
   });
-  return answer(runtime, group === undefined ? all : all.filter((entry) => entry.group === group));
+  return answer(runtime, all);
 };
 
 export const history: Operation<'history'> = async ({ runtime }, request) =>

@@ -2,7 +2,7 @@
 import type { Runtime } from '../../daemon/runtime.ts';
 import type { Answer, QuestionName } from '../api/operator.ts';
 import { answer, type OperatorContext, READ_LIMIT_MS } from '../context.ts';
-import { isQuorate } from './status.ts';
+import { isQuorate } from './moment.ts';
 
 /** What the majority has said to a read. */
 type Confirmation = 'confirmed' | 'unconfirmed' | 'unasked';

@@ -22,7 +22,7 @@ export const ANSWERS: readonly SystemMutant[] = [
   },
   {
     name: 'phase-counts-as-served',
-    file: 'src/operator/status/status.ts',
+    file: 'src/operator/status/group-status.ts',
     find: "noQuorum === '' && isServed(facts, group)",
     replace: "group.phase === 'serving' || isServed(facts, group)",
     breaks: 'P8: the committed phase does not prove that a group is served',
