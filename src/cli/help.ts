@@ -88,13 +88,18 @@ does anything; in a script, pass --yes. It never touches the data on the disks.
   interconnects: [lan-a, lan-c]    the whole list; a new one needs an address of each member
   addresses: {node2: {lan-a: "10.1.0.22:7400"}}
 
+Several files count as one. A group with a \`revision\`, as \`holdfast show\` prints it, is refused if
+it has changed since. A group without one overwrites whatever is there.
+
 To change a node's address, add the new address to the machine first, and remove the old one last.
 The command waits until the groups in the file are served. An edit of a serving group that fails is
 rolled back, except for a changed program, which may have converted the data. A group that was
 down keeps its new definition. --rollback restores the previous one.`,
   show: `Timeouts and policy settings with their default values are left out. To edit a group:
 
-  holdfast show db > db.yaml && editor db.yaml && holdfast apply -f db.yaml`,
+  holdfast show db > db.yaml && editor db.yaml && holdfast apply -f db.yaml
+
+The key \`revision\` lets \`apply\` refuse the file after another edit. Remove it for version control.`,
   recipe: `The group has a disk, a file system, a floating IP address and the service. Without a name, the
 command lists the recipes. On a terminal, it asks for missing values.
 

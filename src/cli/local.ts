@@ -12,8 +12,8 @@ export async function checkFile(
 ): Promise<ExitCode> {
   const { checkNodeFile, hasGroupsOnly } = await import('../config/load.ts');
   const { checkGroups } = await import('../config/groups-file.ts');
-  const { readConfigText, Source } = await import('../config/source.ts');
-  const source = new Source(file, await readConfigText(file));
+  const { readSource } = await import('../config/source.ts');
+  const source = await readSource(file);
   const { overridesOf } = await import('../config/environment.ts');
   const overrides = overridesOf(process.env, { node, anyNode: true });
   const { config, wanted, faults } = hasGroupsOnly(source.value)
@@ -30,7 +30,7 @@ export async function checkFile(
       ? `good for ${counted(config.members.length, 'member')}, ${groups}`
       : `good, ${groups}; \`holdfast apply --dry-run\` also checks nodes and disks`;
     const summary = errors > 0 ? counted(errors, 'error') : good;
-    context.print([...renderFaults(context.terminal, faults), `${file}: ${summary}`]);
+    context.print([...renderFaults(context.terminal, faults), `${source.file}: ${summary}`]);
   }
   return errors === 0 ? EXIT.ok : EXIT.configuration;
 }

@@ -244,10 +244,14 @@ function addDefinitions(program: Command, act: Act): void {
   );
   waiting(program.command('apply'))
     .description('create or edit groups and settings from a file')
-    .option('-f, --file <file>', 'a YAML file with the keys below')
+    .option(
+      '-f, --file <file>',
+      'a YAML file with the keys below; - is stdin; can be repeated',
+      collect,
+    )
     .option(
       '--prune',
-      'delete the groups that the file does not name; volumes too, if it has `volumes:`',
+      'delete the groups that no file names; volumes too, if a file has `volumes:`',
     )
     .option('--rollback <group>', "instead of a file: restore the group's previous definition")
     .option('--revision <number>', 'with --rollback: restore this revision', Number)
@@ -581,7 +585,7 @@ function addDisk(disk: Command, act: Act): void {
     .option('--force', 'format the disk even if it holds data')
     .action(act(() => import('./disks/disk-upkeep.ts'), 'formatDisk'));
   command(disk, 'prepare [group]', "create a group's partitions, LVM, LUKS and file systems")
-    .requiredOption('-f, --file <file>', 'the file that defines the group, as for `apply`')
+    .requiredOption('-f, --file <file>', 'the file that defines the group, as for `apply`', collect)
     .option('-y, --yes', 'create them; without this option, only show the plan')
     .option('--force', 'overwrite disks that hold data')
     .option('--node <name>', 'this node, for `per-node` values (default: the host name)')

@@ -99,7 +99,7 @@ function read(source: Source, nodes: Nodes, current?: Timeouts): WantedGroups | 
     }
   }
   const settings = { timeouts: readTimeouts(source, current), interconnects, addresses };
-  const revisions = revisionsIn(source.value, part.revisions);
+  const revisions = revisionsIn([source.value], part.revisions);
   return {
     groups,
     volumes,

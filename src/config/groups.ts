@@ -35,6 +35,7 @@ import { bytesOf, hasTooManyGroups, isTooLarge } from './size.ts';
 import type { Source } from './source.ts';
 import { checkStack } from './stack.ts';
 import { Uses } from './uses.ts';
+import { notInFile } from './wording.ts';
 
 /**
  * Returns the groups that could be read, and reports the others to `source`.
@@ -157,7 +158,7 @@ function checkNeighbours(
         else if (key === 'apart' && policy.with.includes(other)) {
           refuse(`${other} is in both \`with\` and \`apart\``);
         } else if (!names.has(other)) {
-          source.warn(path, `this file has no group ${other}`, 'check that the cluster has it');
+          source.warn(path, notInFile('group', other), 'check that the cluster has it');
         }
       });
     }

@@ -2,11 +2,11 @@
  * Holds a parsed YAML file and its faults. It knows the position of each value, so that a fault can say
  * `cluster.yaml:31:18`. It does not know what the values mean.
  */
-import { readFile, stat } from 'node:fs/promises';
 import { HoldfastError, messageOf } from '../lib/error.ts';
-import { excessOf, LIMITS, limitText } from '../lib/limits.ts';
+import { LIMITS, limitText } from '../lib/limits.ts';
 import { PROBLEMS, type ProblemCode } from '../lib/problems.ts';
 import { textOf } from '../lib/text.ts';
+import { nameOfInput, readInput } from '../linux/input.ts';
 import { invisibleCauseOf, oddCharactersIn } from './characters.ts';
 import { type Fault, type Path, pathText } from './fault.ts';
 import { explained, subjectBefore } from './syntax.ts';
@@ -16,23 +16,28 @@ import { childOf, type SyntaxMistake, treeOf, written, type YamlNode } from './y
 
 type Message = { detail: string; remedy?: string | undefined; subject?: string };
 
-/** Reads the text of the file. @throws {HoldfastError} CONFIG_NOT_FOUND, CONFIG_TOO_LARGE, NOT_UTF8, CONFIG_SYNTAX */
+/**
+ * Reads the text of the file, which may be `-` or a pipe.
+ * @throws {HoldfastError} CONFIG_NOT_FOUND, CONFIG_TOO_LARGE, NOT_UTF8, CONFIG_SYNTAX
+ */
 export async function readConfigText(file: string): Promise<string> {
-  const unreadable = (cause: unknown): never => {
-    const context = { place: file, detail: messageOf(cause) };
-    throw new HoldfastError('CONFIG_NOT_FOUND', context, { cause });
-  };
-  const found = await stat(file).catch(unreadable);
-  if (!found.isFile()) unreadable('it is not a regular file');
-  const excess = excessOf(LIMITS.fileBytes, found.size);
-  if (excess !== null)
-    throw new HoldfastError('CONFIG_TOO_LARGE', { place: file, detail: `it has ${excess}` });
-  const text = textOf(await readFile(file).catch(unreadable), file);
+  const place = nameOfInput(file);
+  const bytes = await readInput(file, LIMITS.fileBytes.most).catch((cause: unknown) => {
+    throw new HoldfastError('CONFIG_NOT_FOUND', { place, detail: messageOf(cause) }, { cause });
+  });
+  if (bytes.length > LIMITS.fileBytes.most)
+    throw new HoldfastError('CONFIG_TOO_LARGE', { place, detail: limitText(LIMITS.fileBytes) });
+  const text = textOf(bytes, place);
   if (text.indexOf('\0') !== text.lastIndexOf('\0')) {
     const detail = 'it has zero bytes, so it is no text, or it is UTF-16 and not UTF-8';
-    throw new HoldfastError('CONFIG_SYNTAX', { place: file, detail });
+    throw new HoldfastError('CONFIG_SYNTAX', { place, detail });
   }
   return text;
+}
+
+/** Reads and parses a file that a command line names. @throws {HoldfastError} as `readConfigText` */
+export async function readSource(file: string): Promise<Source> {
+  return new Source(nameOfInput(file), await readConfigText(file));
 }
 
 /** As `checkSource`. `newRules`: the severity of a mistake that an older release has accepted. */

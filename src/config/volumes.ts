@@ -12,6 +12,7 @@ import { choice, listAt, readPart, textAt, valueAt } from './shape.ts';
 import { bytesOf, isTooLarge } from './size.ts';
 import type { Source } from './source.ts';
 import type { Uses } from './uses.ts';
+import { notInFile } from './wording.ts';
 
 /** Undefined: the file has no `volumes:`. */
 export function readVolumes(
@@ -104,7 +105,7 @@ function checkReferences(source: Source): void {
       const path = ['groups', index, 'resources', at, 'volume'];
       source.warn(
         path,
-        `this file has no volume ${name}`,
+        notInFile('volume', name),
         choice(name, known, 'check that the cluster has it'),
       );
     });

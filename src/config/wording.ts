@@ -45,3 +45,8 @@ export function causeAndRemedy(message: string, path: Path, isMissing: boolean) 
   const cause = `${last === undefined ? 'the file' : what} is ${isMissing ? 'missing' : 'not valid'}`;
   return [cause, `${isMissing ? 'add it, with' : 'write'} ${wanted}`];
 }
+
+/** The cause of a warning that another file of the same command may settle. */
+export function notInFile(kind: 'group' | 'volume', name: string): string {
+  return `this file has no ${kind} ${name}`;
+}

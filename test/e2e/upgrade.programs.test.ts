@@ -3,7 +3,7 @@
  * move, every command is understood while both run side by side, and nothing is lost. And back: a node
  * returns to its earlier release until the last member is upgraded. After that, the earlier release refuses the data.
  */
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { EXIT } from '../../src/cli/exit-codes.ts';
@@ -133,6 +133,25 @@ test('side by side, both take every command from either', async () => {
   await everyCommand(upgraded);
   const after = await calmOf(cluster);
   expect([after.owner, after.epoch]).toEqual([owner, epoch]);
+  for (const node of NODES) expect(cluster.logOf(node)).not.toContain('DATA_FORMAT_UNKNOWN');
+});
+
+test('side by side, an upgraded node does not overwrite an edit of the previous release', async () => {
+  const { owner } = await calmOf(cluster);
+  const [upgraded = ''] = NODES.filter((node) => node !== owner);
+  const file = join(place, 'edit.yaml');
+  const apply = (node: string, text: string): Promise<Ended> => {
+    writeFileSync(file, text);
+    const argv = ['--socket', cluster.config.socketOf(node), 'apply', '--no-wait', '-f', file];
+    return holdfast(cluster, argv, { program: programOf(node) });
+  };
+  const read = (await on(upgraded, 'show', GROUP)).stdout;
+  const edited = (priority: number) => `${read}    priority: ${priority}\n`;
+  expect((await apply(owner, edited(1).replace(/ *revision: .*\n/, ''))).status).toBe(EXIT.ok);
+  const { stderr } = await apply(upgraded, edited(2));
+  expect(stderr).toMatch(/REVISION_MISMATCH.*priority: 0 → 1/s);
+  const revision = `revision: ${/has revision (\S+),/.exec(stderr)?.[1]}`;
+  expect((await apply(upgraded, edited(2).replace(/revision: .*/, revision))).status).toBe(EXIT.ok);
   for (const node of NODES) expect(cluster.logOf(node)).not.toContain('DATA_FORMAT_UNKNOWN');
 });
 

@@ -10,8 +10,8 @@ import {
 } from '../../cluster/definition.ts';
 import { isMirror, isReplicated } from '../../cluster/mirror.ts';
 import { resolveGroup } from '../../cluster/parameters.ts';
-import { checkGroupsFile } from '../../config/groups-file.ts';
-import { readConfigText } from '../../config/source.ts';
+import { checkJoined } from '../../config/joined-files.ts';
+import { readSource } from '../../config/source.ts';
 import { openSubject, type Subject } from '../../fencing/verify/subject.ts';
 import { assertDefined } from '../../lib/assert.ts';
 import { monotonicClock as clock } from '../../linux/clock.ts';
@@ -22,7 +22,7 @@ import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { renderFaults } from '../render/faults.ts';
 import { formattablePath, reserved } from './disk-upkeep.ts';
 
-type PrepareOptions = { file: string; node?: string; yes?: boolean; force?: boolean };
+type PrepareOptions = { file: readonly string[]; node?: string; yes?: boolean; force?: boolean };
 
 /** The agents run outside of any ownership here. */
 export const UNOWNED = {
@@ -39,9 +39,9 @@ export const UNOWNED = {
 export async function prepareDisks(
   context: CommandContext,
   name: string | undefined,
-  { file, node = hostname(), yes = false, force = false }: PrepareOptions,
+  { file: files, node = hostname(), yes = false, force = false }: PrepareOptions,
 ): Promise<ExitCode> {
-  const { wanted, faults } = checkGroupsFile(file, await readConfigText(file), null);
+  const { wanted, faults } = checkJoined(await Array.fromAsync(files, readSource), null);
   if (wanted === null) {
     printResult(context, { ok: false, faults }, renderFaults(context.terminal, faults));
     return EXIT.configuration;
@@ -84,7 +84,7 @@ export async function prepareDisks(
       return printResult(context, { ok: true, group, plan, made: true, uuids }, [
         'done; with these parameters, Holdfast notices a wrong device:',
         ...Object.entries(uuids).map(([resource, uuid]) => `  ${resource}  uuid: ${uuid}`),
-        `next: holdfast apply -f ${file}`,
+        `next: holdfast apply -f ${files.join(' -f ')}`,
       ]);
     } finally {
       await Promise.all(subjects.map((subject) => subject.release()));

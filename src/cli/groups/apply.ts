@@ -3,9 +3,10 @@
 import { editText } from '../../cluster/edit.ts';
 import { hasLegs, uncreatedMirrors } from '../../cluster/mirror.ts';
 import type { Revisions } from '../../cluster/wanted/revisions.ts';
-import { checkGroups, type WantedGroups } from '../../config/groups-file.ts';
+import type { WantedGroups } from '../../config/groups-file.ts';
+import { checkJoined } from '../../config/joined-files.ts';
 import { valueAt } from '../../config/shape.ts';
-import { readConfigText, Source } from '../../config/source.ts';
+import { readSource } from '../../config/source.ts';
 import { changedValues } from '../../config/written.ts';
 import { hasCode } from '../../lib/error.ts';
 import { describeDisks, knownDisks, listDisks } from '../../linux/disk/known-disks.ts';
@@ -25,7 +26,7 @@ import {
 import { waitFor } from './wait-for.ts';
 
 export type ApplyOptions = WaitOptions & {
-  readonly file?: string;
+  readonly file?: readonly string[];
   readonly rollback?: string;
   readonly revision?: number;
   readonly prune?: boolean;
@@ -46,21 +47,23 @@ export async function apply(
   options: ApplyOptions,
   { args: [stray] }: { readonly args: readonly string[] } = { args: [] },
 ): Promise<ExitCode> {
-  if (stray !== undefined) throw usage(`name one file, with -f: \`holdfast apply -f ${stray}\``);
+  if (stray !== undefined) throw usage(`name each file with -f: \`holdfast apply -f ${stray}\``);
   const { file, rollback, revision, cutOff, prune = false } = options;
   if ((file === undefined) === (rollback === undefined)) {
     throw usage('name a file with -f, or a group with --rollback');
   }
+  if (revision !== undefined && rollback === undefined)
+    throw usage('--revision belongs to --rollback; a file has its revision in the key `revision`');
   if (rollback !== undefined) {
     const send: Send = (safety) =>
       context.client.call('rollback', { group: rollback, revision, ...safety });
     return await make(context, send, { groups: [rollback] }, options);
   }
-  const wanted = await read(context, file ?? '');
+  const wanted = await read(context, file ?? [], prune);
   if (wanted === null) return EXIT.configuration;
   await warnOfMissingDisks(context, wanted);
   const groups = wanted.groups.map(({ group }) => group);
-  const unready = await withUncreatedMirrors(context, wanted);
+  const unready = options.dryRun ? [] : await withUncreatedMirrors(context, wanted);
   const send: Send = (safety) =>
     context.client.call('apply', { ...wanted, prune, cutOff, ...safety });
   return await make(context, send, { groups, unready }, options);
@@ -75,13 +78,27 @@ async function withUncreatedMirrors(context: CommandContext, { groups }: WantedG
     .map(({ group }) => group);
 }
 
-async function read(context: CommandContext, file: string): Promise<WantedGroups | null> {
-  const source = new Source(file, await readConfigText(file));
+async function read(
+  context: CommandContext,
+  files: readonly string[],
+  prune: boolean,
+): Promise<WantedGroups | null> {
+  const sources = await Array.fromAsync(files, readSource);
   const { data } = await context.client.call('members', {});
   const nodes = data.map(({ node }) => node);
-  const namesTimeouts = valueAt(source.value, 'timeouts') !== undefined;
+  const namesTimeouts = sources.some(({ value }) => valueAt(value, 'timeouts') !== undefined);
   const state = namesTimeouts ? await stateOf(context) : null;
-  const { wanted, faults } = checkGroups(source, nodes, state?.timing?.wanted);
+  // The program before a pipe may have failed.
+  for (const source of sources.filter(({ value }) => prune && value === null)) {
+    const remedy = 'if it is meant to name no group, write `groups: []`';
+    source.error(
+      'CONFIG_INVALID',
+      [],
+      'the file is empty, and --prune would delete its groups',
+      remedy,
+    );
+  }
+  const { wanted, faults } = checkJoined(sources, nodes, state?.timing?.wanted);
   if (context.json && wanted === null) context.printJson({ ok: false, faults });
   else if (!context.json) context.print(renderFaults(context.terminal, faults));
   return wanted;

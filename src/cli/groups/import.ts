@@ -1,9 +1,9 @@
 /** `holdfast group import` translates a Pacemaker cluster. It needs no daemon, and changes neither cluster. */
-import { createReadStream } from 'node:fs';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
 import { LIMITS, limitText } from '../../lib/limits.ts';
 import { textOf } from '../../lib/text.ts';
 import { createFile } from '../../linux/host/trusted-path.ts';
+import { readInput } from '../../linux/input.ts';
 import { type CommandContext, printResult } from '../command.ts';
 import type { ExitCode } from '../exit-codes.ts';
 import { tooLarge } from '../pacemaker/element.ts';
@@ -36,24 +36,13 @@ export async function importCluster(
 
 async function read(file: string): Promise<string> {
   const source = file === '-' ? 'the standard input' : file;
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  try {
-    for await (const chunk of file === '-' ? process.stdin : createReadStream(file)) {
-      chunks.push(chunk);
-      bytes += chunk.length;
-      if (bytes > LIMITS.cibBytes.most) break;
-    }
-  } catch (cause) {
-    throw new HoldfastError(
-      'IMPORT_UNREADABLE',
-      { place: file, detail: messageOf(cause) },
-      { cause },
-    );
-  }
-  if (bytes > LIMITS.cibBytes.most)
+  const bytes = await readInput(file, LIMITS.cibBytes.most).catch((cause: unknown) => {
+    const context = { place: file, detail: messageOf(cause) };
+    throw new HoldfastError('IMPORT_UNREADABLE', context, { cause });
+  });
+  if (bytes.length > LIMITS.cibBytes.most)
     throw tooLarge(`${source} is too large; ${limitText(LIMITS.cibBytes)}`);
-  return textOf(Buffer.concat(chunks), source);
+  return textOf(bytes, source);
 }
 
 function renderList(

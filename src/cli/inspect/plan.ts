@@ -1,10 +1,11 @@
 /** `holdfast cluster plan` shows what the cluster would do after some events, and why. It changes nothing. */
-import { readFile } from 'node:fs/promises';
+import { buffer } from 'node:stream/consumers';
 import { z } from 'zod';
 import { decodeState, encodeState } from '../../cluster/codec.ts';
 import { HoldfastError, messageOf } from '../../lib/error.ts';
 import { textOf } from '../../lib/text.ts';
 import { writeOutput } from '../../linux/host/trusted-path.ts';
+import { streamOf } from '../../linux/input.ts';
 import type { Answer } from '../../operator/api/operator.ts';
 import { type ClusterSnapshot, type WhatIf, whatIf } from '../../operator/what-if/what-if.ts';
 import { type CommandContext, printAnswer, printResult, snapshotOf } from '../command.ts';
@@ -58,7 +59,7 @@ const saved = z.looseObject({
 /** @throws HoldfastError CONFIG_NOT_FOUND, CONFIG_INVALID: the file is not what `--save` wrote. */
 async function readSnapshot(file: string): Promise<Answer<ClusterSnapshot>> {
   try {
-    const answer = saved.parse(JSON.parse(textOf(await readFile(file), file))) as unknown;
+    const answer = saved.parse(JSON.parse(textOf(await buffer(streamOf(file)), file))) as unknown;
     const kept = answer as Answer<ClusterSnapshot>;
     const checked = decodeState(encodeState(kept.data.state));
     if (!checked.ok) throw new Error(checked.error.detail);

@@ -16,6 +16,7 @@ import { convertedBackup } from '../../conversion/index.ts';
 import { HoldfastError, hasCode, messageOf } from '../../lib/error.ts';
 import { textOf } from '../../lib/text.ts';
 import { pin, readPinnedBytes, replaceFile } from '../../linux/host/trusted-path.ts';
+import { isPipe, readInput } from '../../linux/input.ts';
 import { type CommandContext, printResult, snapshotOf } from '../command.ts';
 
 const FORMAT = 'holdfast cluster backup 1';
@@ -64,7 +65,7 @@ const MOST_BYTES = 500 * 1024 * 1024;
 async function writeBackup(file: string, content: Backup): Promise<void> {
   const text = JSON.stringify({ format: FORMAT, sha256: checksum(content), content }, null, 2);
   try {
-    if (existsSync(file)) await readBackup(file);
+    if (existsSync(file)) await readBackup(file, readRegularFile);
     await replaceFile(file, `${text}\n`, 0o600);
   } catch (cause) {
     const isOther = hasCode(cause, 'BACKUP_UNREADABLE');
@@ -73,13 +74,22 @@ async function writeBackup(file: string, content: Backup): Promise<void> {
   }
 }
 
+async function readRegularFile(file: string): Promise<Uint8Array> {
+  await using pinned = await pin(file, { followsUsersLinks: true });
+  if (!pinned.facts.isFile()) throw new Error('it is not a regular file');
+  return await readPinnedBytes(pinned, Math.min(pinned.facts.size, MOST_BYTES));
+}
+
+/** A backup that is kept encrypted comes through a pipe. */
+async function readFileOrPipe(file: string): Promise<Uint8Array> {
+  return (await isPipe(file)) ? await readInput(file, MOST_BYTES) : await readRegularFile(file);
+}
+
 /** @throws {HoldfastError} BACKUP_UNREADABLE */
-export async function readBackup(file: string): Promise<Backup> {
+export async function readBackup(file: string, read = readFileOrPipe): Promise<Backup> {
   try {
-    await using pinned = await pin(file, { followsUsersLinks: true });
-    if (!pinned.facts.isFile()) throw new Error('it is not a regular file');
-    const bytes = await readPinnedBytes(pinned, Math.min(pinned.facts.size, MOST_BYTES));
-    const { format, sha256, content } = JSON.parse(textOf(bytes, file)) ?? {};
+    const text = textOf(await read(file), file);
+    const { format, sha256, content } = JSON.parse(text) ?? {};
     if (format !== FORMAT && format !== OLD_FORMAT)
       throw new Error(`its format is not "${FORMAT}"`);
     if (sha256 !== checksum(content ?? null)) throw new Error('its checksum is wrong');

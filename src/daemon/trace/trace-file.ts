@@ -8,7 +8,6 @@
  * The trace never makes the daemon wait. If the disk is slow or full, the current file ends, and a new one
  * begins later. Nothing is synced, so a kill or a power loss may cost the end of the trace.
  */
-import { createReadStream } from 'node:fs';
 import { appendFile, mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { pipeline } from 'node:stream';
@@ -16,6 +15,7 @@ import { promisify } from 'node:util';
 import { constants, createGunzip, gzip } from 'node:zlib';
 import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
+import { streamOf } from '../../linux/input.ts';
 import { KeyedMutex } from '../../linux/keyed-mutex.ts';
 import type { Logger } from '../../linux/logger/logger.ts';
 
@@ -190,7 +190,7 @@ const LONGEST_LINE = 64 * 2 ** 20;
  * @throws RangeError at a line that is too long, and the errors of the file.
  */
 export async function* traceLines(file: string): AsyncGenerator<string> {
-  const bytes = createReadStream(file);
+  const bytes = streamOf(file);
   // An error of either stream reaches the loop below.
   const unzip = () =>
     pipeline(bytes, createGunzip({ finishFlush: constants.Z_SYNC_FLUSH }), () => undefined);

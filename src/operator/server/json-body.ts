@@ -3,6 +3,7 @@
  * would replace half of a surrogate pair. Both are refused. A number such as `1.10` keeps its spelling for
  * `textAsSent`.
  */
+import { meaningOf } from '../../config/scalars.ts';
 import { HoldfastError } from '../../lib/error.ts';
 
 /** A reviver is slow on megabytes, so it runs only if the text may have something for it. */
@@ -30,20 +31,11 @@ function revive(this: object, key: string, value: unknown, context?: { source?: 
     throw refusal(`whole characters at ${JSON.stringify(key)}, and no half of a surrogate pair`);
   const source = context?.source;
   if (typeof value !== 'number' || source === undefined || source === String(value)) return value;
-  if (!Number.isFinite(value) || digitsOf(source) !== digitsOf(String(value))) {
-    const start = source.slice(0, 80);
-    throw refusal(
-      `quotes around ${start} at ${JSON.stringify(key)}; as a number it would become ${value}`,
-    );
-  }
+  const meaning = meaningOf(source);
+  if (meaning?.kind === 'doubtful')
+    throw refusal(`a string at ${JSON.stringify(key)}, because ${meaning.cause}`);
   spellings.getOrInsertComputed(this, () => new Map()).set(key, source);
   return value;
-}
-
-/** The significant digits, without sign, point and exponent. */
-function digitsOf(number: string): string {
-  const digits = number.replace(/e.*/i, '').replace(/[-.]/g, '');
-  return /[1-9](\d*[1-9])?/.exec(digits)?.[0] ?? '';
 }
 
 function refusal(expected: string): HoldfastError {
