@@ -85,11 +85,12 @@ export function readGroups(
 function withoutResourceKeys(source: Source, path: Path, group: unknown): unknown {
   if (!isMap(group)) return group;
   const isMisplaced = (key: string) => !isParameter(key) && !Object.hasOwn(groupSchema.shape, key);
-  for (const key of Object.keys(group).filter(isMisplaced)) {
+  const misplaced = Object.keys(group).filter(isMisplaced);
+  for (const key of misplaced) {
     const detail = `\`${key}\` is a key of a resource, and not of a group`;
     source.errorAtKey('CONFIG_UNKNOWN_KEY', [...path, key], detail, 'move it into that resource');
   }
-  return pick(group, (key) => !isMisplaced(key));
+  return misplaced.length === 0 ? group : pick(group, (key) => !isMisplaced(key));
 }
 
 /**
@@ -120,7 +121,9 @@ function checkNodes(source: Source, path: Path, group: GroupDefinition, { nodes,
   const policy = policyOf(group);
   const lists = { preferred: group.preferred, only: policy.only, never: policy.never };
   const mark = source.faults.length;
-  for (const [key, list] of Object.entries(lists)) {
+  for (const key of ['preferred', 'only', 'never'] as const) {
+    const list = lists[key];
+    if (list.length === 0) continue;
     const named = new Uses(source);
     list.forEach((node, rank) => {
       const at = [...path, key, rank];
@@ -165,6 +168,9 @@ function checkNeighbours(
   });
 }
 
+/** A group with no more than these is measured only once, as a whole. */
+const FEW_RESOURCES = 32;
+
 /** Null as soon as the group is too large, because the work for each resource grows with those before it. */
 function readResources(
   source: Source,
@@ -194,7 +200,7 @@ function readResources(
       });
       if (resource === null) continue;
       resources.push(resource);
-      bytes += bytesOf(resource.definition);
+      if (raw.length > FEW_RESOURCES) bytes += bytesOf(resource.definition);
       if (isTooLarge(source, path, bytes)) return null;
     }
   }

@@ -33,6 +33,7 @@ export function checkOptional(
   resources: readonly PlacedResource[],
   severity: Fault['severity'],
 ): void {
+  if (!resources.some(({ definition }) => definition.critical === false)) return;
   const all = resources.map(({ definition }) => definition);
   const optional = optionalIn(all);
   for (const { path, definition } of resources) {

@@ -16,7 +16,7 @@ export function needsOf(
   earlier: readonly ResourceDefinition[],
   written: readonly string[] = nearest(resource, earlier),
 ): readonly string[] {
-  const around = (mountPointOf(resource) === null ? [] : earlier)
+  const around = earlier
     .filter((candidate) => liesInside(resource, candidate))
     .map(({ name }) => name);
   return [...new Set([...written, ...referencesOf(resource), ...around])];
@@ -29,13 +29,15 @@ export function referencesOf({ type, parameters }: Resource): readonly string[] 
 
 /** Both are mounts, and the second one would hide the first if it came later. */
 export function liesInside(inner: Resource, outer: Resource): boolean {
-  const [within, around] = [mountPointOf(inner), mountPointOf(outer)];
+  const within = mountPointOf(inner);
+  const around = within === null ? null : mountPointOf(outer);
   return within !== null && around !== null && within !== around && isWithin(within, around);
 }
 
 /** Leaves out the resources that the others bring along. */
 function nearest(resource: Resource, earlier: readonly ResourceDefinition[]): readonly string[] {
   const wanted = earlier.filter((candidate) => mayDependOn(resource, candidate));
+  if (wanted.length <= 1) return wanted.map(({ name }) => name);
   const brought = new Set(
     withNeeds(
       earlier,

@@ -41,10 +41,11 @@ export const policyKeys = {
 
 type Read = z.output<z.ZodObject<typeof policyKeys>>;
 
+const KEYS = Object.keys(policyKeys) as readonly (keyof typeof policyKeys)[];
+
 /** Returns null if the group sets none of the keys. */
 export function readPolicy(read: Read): GroupPolicy | null {
-  const keys = Object.keys(policyKeys) as readonly (keyof typeof policyKeys)[];
-  if (keys.every((key) => read[key] === undefined)) return null;
+  if (KEYS.every((key) => read[key] === undefined)) return null;
   const usual = DEFAULT_POLICY;
   const { restarts, failovers } = read;
   return {

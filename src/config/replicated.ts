@@ -24,6 +24,7 @@ export type Misfit = {
 /** Reports whether the group is sound. */
 export function checkReplicated(source: Source, placed: readonly PlacedResource[]): boolean {
   const resources = placed.map(({ definition }) => definition);
+  if (!resources.some(isReplicated)) return true;
   const misfits = misfitsOfReplicated(resources);
   for (const { path, definition } of placed) {
     for (const { detail, remedy } of misfits.filter(({ resource }) => resource === definition))

@@ -108,8 +108,13 @@ export function readResource(
   };
 }
 
+const KEYS_BY_TYPE = new Map<Form, readonly string[]>();
+
 function checkKeys(source: Source, path: Path, raw: Raw, type: Form): boolean {
-  const known = [...knownKeys(type.schema), ...knownKeys(resourceSchema)];
+  const known = KEYS_BY_TYPE.getOrInsertComputed(type, () => [
+    ...knownKeys(type.schema),
+    ...knownKeys(resourceSchema),
+  ]);
   const unknown = Object.keys(raw).filter((key) => !known.includes(key) && !EXTENSION.test(key));
   for (const key of unknown) {
     if (key === 'role' && 'service' in type) {
@@ -266,12 +271,13 @@ export function checkDependencies(
 }
 
 function checkOrder(source: Source, resources: readonly PlacedResource[]): void {
+  const all = resources.map(({ definition }) => definition);
   resources.forEach(({ path, definition }, at) => {
-    const { name, needs } = definition;
-    const later = resources
+    const { name } = definition;
+    const needs = new Set(definition.needs);
+    const later = all
       .slice(at)
-      .map((resource) => resource.definition)
-      .find((resource) => needs.includes(resource.name) || liesInside(definition, resource))?.name;
+      .find((resource) => needs.has(resource.name) || liesInside(definition, resource))?.name;
     if (later === undefined) return;
     const place = source.indexOf([...path, 'needs'], later) ?? path;
     const detail = `${name} needs ${later}, which does not come before it`;

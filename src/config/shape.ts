@@ -138,7 +138,7 @@ export function isMap(value: unknown): value is Raw {
 }
 
 export function pick(raw: Raw, isWanted: (key: string) => boolean): Raw {
-  return Object.fromEntries(Object.entries(raw).filter(([key]) => isWanted(key)));
+  return Object.fromEntries(Object.entries(raw).filter((entry) => isWanted(entry[0])));
 }
 
 /** This function and the next two look into a part that may have failed its schema. */
