@@ -17,8 +17,10 @@ export type OddCharacter = {
   readonly remedy: string;
 };
 
+const ALPHABETS = String.raw`[\p{sc=Latin}\p{sc=Greek}\p{sc=Cyrillic}]`;
 /** Emoji and scripts such as Arabic need joiners and variation selectors. Latin, Greek and Cyrillic do not. */
-const PART_OF_WRITING = String.raw`(?<=[[\p{L}\p{M}\p{Extended_Pictographic}\p{Emoji_Modifier}]--[\p{sc=Latin}\p{sc=Greek}\p{sc=Cyrillic}]])[\p{Join_Control}\p{Variation_Selector}]`;
+const JOINING = String.raw`[[\p{L}\p{M}\p{Extended_Pictographic}\p{Emoji_Modifier}]--${ALPHABETS}]`;
+const PART_OF_WRITING = String.raw`(?<=${JOINING})[\p{Join_Control}\p{Variation_Selector}]`;
 const BLANK_OR_UNSEEN = String.raw`[[\p{White_Space}\p{Cc}\p{Cf}\p{Default_Ignorable_Code_Point}\p{Noncharacter_Code_Point}]--[ \n\r]]`;
 
 /** Made on demand: Unicode's tables cost milliseconds, and most files have only ASCII. */
@@ -61,12 +63,20 @@ export function oddCharactersIn(text: string, root: YamlNode): readonly OddChara
 
 type Role = 'key' | 'path' | 'name' | 'free text';
 
+/** Also after an option's name, or after the very characters that this file looks for. */
+const BEGINS_AS_PATH = /^[^!-~\p{L}\p{N}]*([\w-]+=)?!?\//u;
+
 function roleOf({ text }: ScalarNode, path: Path): Role {
-  if (/^[^!-~\p{L}\p{N}]*([\w-]+=)?!?\//u.test(text) && !text.trim().includes('\n')) return 'path';
   const perNode = path.indexOf('per-node');
   const [owner = '', last] = (perNode < 0 ? path : path.toSpliced(perNode, 2)).slice(-2);
-  if (typeof last === 'string') return VARIABLES.includes(String(owner)) ? 'free text' : 'name';
-  return COMMANDS.includes(String(owner)) && last !== 0 ? 'free text' : 'name';
+  const isPassedOn =
+    typeof last === 'string'
+      ? VARIABLES.includes(String(owner))
+      : COMMANDS.includes(String(owner)) && last !== 0;
+  // With several words, it is a script or a sentence.
+  if (isPassedOn && /[ \n]/.test(text)) return 'free text';
+  if (BEGINS_AS_PATH.test(text)) return 'path';
+  return isPassedOn ? 'free text' : 'name';
 }
 
 function oddCharacterOf(text: string, node: ScalarNode, role: Role, invisible: RegExp) {
@@ -84,6 +94,8 @@ function oddCharacterOf(text: string, node: ScalarNode, role: Role, invisible: R
   return { ...unseen, severity: 'warning', remedy } as const;
 }
 
+/** A file may be one long line. */
+const LONGEST_QUOTATION = 1_000;
 /** One that follows a letter is an apostrophe, or closes a quotation. */
 const OPENING_QUOTE = /(?<![\p{L}\p{N}])[\p{Quotation_Mark}--\p{ASCII}]/v;
 export const TYPOGRAPHIC_QUOTE = /[\p{Quotation_Mark}--\p{ASCII}]/v;
@@ -96,7 +108,7 @@ function typographicQuoteOf(text: string, { start, end, style }: ScalarNode, rol
   const subject = `the typographic quote ${text[offset]} (${codePointAt(text, offset)}) is no quote for YAML`;
   const remedy = `use the straight quote "; to keep the character, put straight quotes around the value`;
   const isClosed = TYPOGRAPHIC_QUOTE.test(spelling.slice(at + 1));
-  const restOfLine = /.*/.exec(text.slice(end))?.[0] ?? '';
+  const restOfLine = /.*/.exec(text.slice(end, end + LONGEST_QUOTATION))?.[0] ?? '';
   if (!isClosed && style === 'plain-in-brackets' && TYPOGRAPHIC_QUOTE.test(restOfLine)) {
     const detail = `${subject}, so the next comma splits the value`;
     return { offset, severity: 'error', detail, remedy } as const;

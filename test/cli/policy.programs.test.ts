@@ -217,7 +217,7 @@ describe('apply', () => {
     return `groups:\n${Array.from({ length: groups }, groupLine).join('')}`;
   };
 
-  it('takes every file that it reads: up to 1 MiB', async () => {
+  it('takes a file of 1 MiB with 2,000 resources', async () => {
     const text = dense(200, 10);
     const padding = '#'.repeat((1 << 20) - text.length);
     const { code, stderr } = await ask('apply', '--dry-run', '-f', file('a.yaml', text + padding));
@@ -229,9 +229,9 @@ describe('apply', () => {
   });
 
   it('refuses a group that is too large for one entry of the log, and names it', async () => {
-    const { code, stderr } = await ask('apply', '-f', file('a.yaml', dense(1, 500)));
-    expect(code).toBe(1);
-    expect(stderr).toMatch(/BODY_TOO_LARGE.*"group":"g0"/);
+    const { code, stdout } = await ask('apply', '-f', file('a.yaml', dense(1, 500)));
+    expect(code).toBe(5);
+    expect(stdout).toMatch(/CONFIG_TOO_LARGE.*group g0.*48 KiB/s);
   });
 
   it('shows the difference, and makes it', async () => {

@@ -24,6 +24,6 @@ test('a cluster carries 1000 groups, and no more', () => {
 
   const text = `groups: [${names(most + 1).map((name) => `{name: ${name}, resources: []}`)}]`;
   expect(checkGroupsFile('a.yaml', text, null).faults).toMatchObject([
-    { code: 'TOO_MANY_GROUPS', detail: expect.stringContaining(`at most ${most}`) },
+    { code: 'TOO_MANY_GROUPS', detail: expect.stringContaining('is 1,000 groups') },
   ]);
 });

@@ -12,8 +12,9 @@ import { yamlText } from '../../src/config/yaml-text.ts';
 import { scratch } from '../tools/scratch.ts';
 import { edited, VALID } from './fixture.ts';
 
+const DISK = 'naa.600140500000000a5e00000000000004';
 const file = (resource: string) =>
-  `groups:\n  - name: shop\n    resources:\n      - { type: disk, identity: naa.600140500000000a5e00000000000004 }\n      - ${resource}\n`;
+  `groups:\n  - name: shop\n    resources:\n      - { type: disk, identity: ${DISK} }\n      - ${resource}\n`;
 const check = (text: string) => checkGroupsFile('f', text, null);
 const told = (text: string) =>
   check(text).faults.map(
@@ -42,9 +43,7 @@ describe('where a text is wanted', () => {
       environment: [`V=${value}`],
       readiness: ['command', 'probe', value],
     });
-    const ocf = file(
-      '{ type: ocf, agent: "heartbeat:Dummy", parameters: { <<: *all, b: *one } }',
-    );
+    const ocf = file('{ type: ocf, agent: "heartbeat:Dummy", parameters: { <<: *all, b: *one } }');
     expect(parametersOf(`x-all: &all { a: &one ${value} }\n${ocf}`)).toMatchObject({
       parameters: [`a=${value}`, `b=${value}`],
     });
@@ -65,12 +64,12 @@ describe('where a text is wanted', () => {
     expect(told(file('{ type: application, command: [a], user: null }'))).toHaveLength(1);
   });
 
-  it('any text survives `show` and `apply`', () => {
+  it('any text survives `show` and `apply`', async () => {
     const unit = fc.oneof(
       fc.constantFrom(...' \n\t\r/]}#:,"\'|>\u00a0\u200b\u202e\ufeff\u0085“”0'),
       fc.string({ unit: 'grapheme', minLength: 1, maxLength: 1 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit }), (text) => {
         const data = { path: text, environment: { V: text }, command: ['a', text] };
         const source = new Source('f', yamlText(new Document(data)));

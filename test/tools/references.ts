@@ -111,16 +111,19 @@ ${GENERATED}
 
 ## How values are read
 
-A file is YAML in UTF-8, with anchors and \`<<\` if you like. [Limits](limits.md#files-and-requests) has its largest size.
+A file is YAML in UTF-8, with anchors and \`<<\` if you like. [Limits](limits.md#files-and-requests) has its largest
+size.
 
-- **A text is passed on as you wrote it**, with or without quotes. \`UMASK: 0027\`, \`VERSION: 1.10\` and \`DEBUG: True\` reach the program
-  in these spellings. Write \`""\` for an empty text.
-- **A number is never changed.** \`0x1F\` and \`1e3\` are numbers where a key takes one. Holdfast refuses a number that it would have to round,
-  and one such as \`010\`, which could mean 10 or 8.
-- **An invisible character is refused** in a key, a name, a path or the indentation (\`CONFIG_CHARACTER\`). Such a character, often a no-break space,
-  comes with text that was pasted from a web page. If you need one, write it as an escape in double quotes: \`"/srv/a\\u00A0b"\`.
-  The value of a variable and an argument of a command may contain one, unless they are a path.
-- **Typographic quotes are no quotes for YAML.** \`[app, “Corner, shop”]\` is refused, because it would become three words.
+- **A text is passed on as you wrote it**, with or without quotes. \`UMASK: 0027\`, \`VERSION: 1.10\` and
+  \`DEBUG: True\` reach the program in these spellings. Write \`""\` for an empty text.
+- **A number is never changed.** \`0x1F\` and \`1e3\` are numbers where a key takes one. Holdfast refuses a number
+  that it would have to round, and one such as \`010\`, which could mean 10 or 8.
+- **An invisible character is refused** in a key, a name, a path or the indentation (\`CONFIG_CHARACTER\`). Such a
+  character, often a no-break space, comes with text that was pasted from a web page. If you need one, write it as an
+  escape in double quotes: \`"/srv/a\\u00A0b"\`. The value of a variable and an argument of a command may contain one,
+  unless they are a path.
+- **Typographic quotes are no quotes for YAML.** \`[app, “Corner, shop”]\` is refused, because it would become three
+  words.
 
 ## Node and cluster keys
 

@@ -116,7 +116,7 @@ export const PATH_EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, nu
       'resources/programs/steps/agent.ts': 6,
     },
   "The files lie in a new directory of mode 0700, or are the node's own.": {
-    'cli/debug/report.ts': 10,
+    'cli/debug/report.ts': 9,
     'dashboard/certificate.ts': 9,
   },
   'The open takes only a directory, and makes no name in it.': {

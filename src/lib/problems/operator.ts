@@ -58,8 +58,7 @@ export const OPERATOR = {
   },
   BODY_TOO_LARGE: {
     cause: 'the request, or one group in it, is too large',
-    remedy:
-      'apply fewer groups at once; if one group is too large, move its large values into a file, or split it; nothing was done',
+    remedy: 'apply fewer groups at once, or split the group that is too large; nothing was done',
   },
   UNSUPPORTED_MEDIA_TYPE: {
     cause: 'the body of the request is not marked as JSON',

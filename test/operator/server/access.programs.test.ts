@@ -72,7 +72,8 @@ describe('other users', () => {
     await server.start();
     onTestFinished(() => server.stop());
     // It prints a line when the server ends a connection, because all its places are taken.
-    const script = `for (let i = 0; i < 200; i++) net.connect(process.argv[1]).on('close', console.log).resume()`;
+    const script = `for (let i = 0; i < 200; i++) 
+      net.connect(process.argv[1]).on('close', console.log).on('error', () => {}).resume().write('G')`;
     for (const gid of [READERS, 7_777]) {
       const hog = spawn(process.execPath, ['-e', script, socketPath], { uid: gid, gid, cwd: '/' });
       onTestFinished(() => void hog.kill('SIGKILL'));

@@ -2,9 +2,12 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { HoldfastError } from '../../../src/lib/error.ts';
+import { LIMITS } from '../../../src/lib/limits.ts';
+import { Client } from '../../../src/operator/api/client.ts';
 import {
   createOperatorServer,
   type OperatorServer,
@@ -45,6 +48,27 @@ describe('the socket', () => {
     expect(statSync(socketPath).mode & 0o777).toBe(0o660);
     await server.stop();
     expect(existsSync(socketPath)).toBe(false);
+  });
+
+  it('names its limit to one client too many', async () => {
+    await serve();
+    const held = Array.from({ length: LIMITS.adminConnections.most }, () =>
+      connect(socketPath).on('error', () => undefined),
+    );
+    await Promise.all(held.map((socket) => once(socket, 'connect')));
+    await expect(new Client(socketPath).call('status', {})).rejects.toMatchObject({
+      code: 'TOO_MANY_CONNECTIONS',
+      context: { detail: expect.stringContaining('128 connections') },
+    });
+  });
+
+  it('names its limit for a header that is too large', async () => {
+    await serve();
+    const headers = { 'x-holdfast-reason': 'x'.repeat(20_000) };
+    expect((await ask(socketPath, 'GET', '/v1/status', { headers })).json).toMatchObject({
+      code: 'BAD_REQUEST',
+      context: { detail: 'the limit for the headers of a request is 16 KiB' },
+    });
   });
 
   it('leaves the mask of the process as it was', async () => {
