@@ -10,7 +10,7 @@ const PATTERNS_OF_RELEASE = {
   kernel: /ordinary-kernel|every-type/,
   distributions: /\/(network-reloads|acceptance)\./,
   installation: /\/first-(hour|mirror)\./,
-  upkeep: /\/first-hour\/|\/packages\./,
+  upkeep: /\/first-hour\/|\/(packages|ansible)\./,
   'hostile-user': /#hostile-user$/,
   replicated: /#replicated-/,
   'mirror-loop': /\/drawn\./,

@@ -1,4 +1,4 @@
-/** Builds of servers that Debian 12 lacks. They come from conda-forge, and are installed only inside the sandbox. */
+/** Builds of programs that Debian 12 lacks. They come from conda-forge, and are installed only inside the sandbox. */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { isInSandbox } from './sandbox.ts';
@@ -8,6 +8,7 @@ const LIMIT_MS = 1_200_000;
 
 /** `docs/limits.md` lists the versions of the databases. */
 const BUILDS = {
+  ansible: ['ansible-core=2.20', 'ansible-lint'],
   'postgresql-18': ['postgresql=18'],
   'redis-6': ['redis-server=6'],
   'redis-8': ['redis-server=8'],

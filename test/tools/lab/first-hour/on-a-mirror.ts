@@ -16,6 +16,14 @@ const NAME_THE_DISK = `echo 'KERNEL=="ubdb", SYMLINK+="disk/by-id/virtio-db"' > 
 
 export const serversOf = ({ lab }: ScenarioContext): readonly Machine[] => lab.nodes.slice(0, 2);
 
+/** Prepares the machines and their disks. Answers the paths of both packages. */
+export async function prepareForMirror(context: ScenarioContext, installer: Installer) {
+  const deb = await installer.prepare(['qemu-utils', 'dmsetup']);
+  const witnessDeb = await installer.build(packageVersion(), buildWitnessDeb);
+  for (const server of serversOf(context)) await server.ok(NAME_THE_DISK, LIMIT_MS);
+  return { deb, witnessDeb };
+}
+
 /** Types the commands under the heading, and waits for the first copy. */
 export async function deployOnMirror(
   context: ScenarioContext,
@@ -23,10 +31,8 @@ export async function deployOnMirror(
   heading: string,
 ): Promise<void> {
   const witness = context.lab.guest(WITNESS);
-  await installer.prepare(['qemu-utils', 'dmsetup']);
-  const deb = await installer.build(packageVersion(), buildWitnessDeb);
-  await witness.ok(`mv ${hand(witness, deb)} /root`);
-  for (const server of serversOf(context)) await server.ok(NAME_THE_DISK, LIMIT_MS);
+  const { witnessDeb } = await prepareForMirror(context, installer);
+  await witness.ok(`mv ${hand(witness, witnessDeb)} /root`);
   for (const command of commandsUnder(heading, TWO_NODES)) {
     // The guide for a cloud lets its reader wait for the balancer.
     if (context.lab.router && command.text.startsWith('pg_isready')) await installer.balanced();

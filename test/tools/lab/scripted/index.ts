@@ -2,6 +2,7 @@
 
 import type { Scenario } from '../scenario.ts';
 import { acceptance } from './acceptance.ts';
+import { ansibleCloud, ansibleDisk, ansibleMirror } from './ansible.ts';
 import { boot } from './boot.ts';
 import { everyType } from './every-type.ts';
 import { firstCloud } from './first-cloud.ts';
@@ -43,6 +44,9 @@ export const scenarios: readonly Scenario[] = [
   networkReloads,
   acceptance,
   secondDay,
+  ansibleDisk,
+  ansibleMirror,
+  ansibleCloud,
   slowReboot,
   volume,
   volumeUpkeep,

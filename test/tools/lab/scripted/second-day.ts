@@ -2,15 +2,13 @@
  * The Ansible role sets up three fresh machines with two paths to the disk. Then their operator follows the manual
  * to replace a dead server, and to restore a lost cluster.
  */
-import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ANSIBLE } from '../../sandbox/needs.ts';
 import { provide } from '../../sandbox/packages.ts';
 import { Installer, LIMIT_MS } from '../first-hour/installer.ts';
 import { commandsUnder, THREE_NODES } from '../first-hour/manual.ts';
-import { LabError } from '../kernel/index.ts';
-import { repositoryRoot } from '../kernel/kernel-lab.ts';
+import { Playbook } from '../first-hour/playbook.ts';
 import { secondPortal } from '../multipath.ts';
 import type { Scenario, ScenarioContext } from '../scenario.ts';
 
@@ -31,13 +29,11 @@ async function story(context: ScenarioContext, installer: Installer): Promise<vo
   const { lab, report } = context;
   provide(ANSIBLE, (line) => report.say(line));
   const all = lab.nodes.map(({ name }) => name);
-  const variables = {
-    holdfast_package: await installer.prepare(),
-    ansible_ssh_common_args: `-F ${installer.sshConfig}`,
-  };
+  const playbook = new Playbook(context, installer, 'ansible-playbook', 'inventory.yaml');
+  const variables = { holdfast_package: await installer.prepare() };
   await secondPortal(lab);
   await installer.follow('Attach an iSCSI disk', all);
-  await play(context, variables);
+  await playbook.run(variables);
   await installer.voting(THREE_NODES);
 
   await lab.guest(4).ok('apt-get install -y /root/holdfast_*.deb', LIMIT_MS);
@@ -53,12 +49,12 @@ async function story(context: ScenarioContext, installer: Installer): Promise<vo
   const groups = join(lab.directory, 'db.yaml');
   writeFileSync(groups, await lab.guest(1).ok('cat /root/db.yaml'));
   const withGroups = { ...variables, holdfast_groups_file: groups };
-  report.check('Ansible defines the group', (await play(context, withGroups)) > 0);
+  report.check('Ansible defines the group', (await playbook.run(withGroups)).changes > 0);
   const source = await (await installer.served()).ok(
     'lsblk -dno TYPE $(findmnt -no SOURCE /srv/db)',
   );
   report.check('the owner has mounted the multipath map', source.trim() === 'mpath', source.trim());
-  report.check('another run changes nothing', (await play(context, withGroups)) === 0);
+  report.check('another run changes nothing', (await playbook.run(withGroups)).changes === 0);
   await installer.follow('Use it, and break it');
 
   await lab.guest(3).powerOff();
@@ -85,28 +81,4 @@ async function story(context: ScenarioContext, installer: Installer): Promise<vo
     await lab.guest(1).ok(`holdfast member inherit ${node}`, LIMIT_MS);
   for (const command of restore.slice(-1)) await installer.type(command);
   await installer.checkOrder('in the restored cluster');
-}
-
-/** Runs the example playbook with the example inventory. Answers how many tasks changed a machine. */
-async function play({ lab, report }: ScenarioContext, variables: object): Promise<number> {
-  const log = join(lab.directory, 'ansible.log');
-  // Ansible refuses the non-blocking pipes of Node.
-  const script =
-    'cd "$1" && timeout 600 ansible-playbook -i inventory.yaml -e "$2" site.yaml </dev/null >"$3" 2>&1';
-  const words = [join(repositoryRoot, 'config/ansible'), JSON.stringify(variables), log];
-  const environment = {
-    LC_ALL: 'C.UTF-8',
-    ANSIBLE_HOME: join(lab.directory, 'ansible'),
-    ANSIBLE_PIPELINING: '1',
-  };
-  const [status] = await once(
-    lab.client.spawn(['sh', '-c', script, 'sh', ...words], environment),
-    'exit',
-  );
-  const output = readFileSync(log, 'utf8');
-  const counts = [...output.matchAll(/ changed=(\d+)/g)].map(([, count]) => Number(count));
-  if (status !== 0 || counts.length !== THREE_NODES.length)
-    throw new LabError('COMMAND_FAILED', output);
-  report.say(output.slice(output.indexOf('PLAY RECAP')));
-  return counts.reduce((sum, count) => sum + count);
 }

@@ -5,3 +5,9 @@ holdfast_detection: ""
 holdfast_lease: ""
 holdfast_groups_file: ""
 holdfast_interrupt: false
+holdfast_witness_secret: ""
+# With null, the role leaves the setting as it is. With "", it removes the setting.
+holdfast_witness: null
+holdfast_metrics: null
+holdfast_notifications: null
+holdfast_watchdog: null

@@ -1,19 +1,24 @@
 - name: Check the variables
-  ansible.builtin.assert:
-    that:
-      - holdfast_cluster is defined
-      - holdfast_package | default('') is search('[.](deb|rpm)$')
-      - holdfast_addresses | default([]) | length > 0
-      - holdfast_addresses is not string
-    fail_msg: Set holdfast_cluster, holdfast_package (a .deb or .rpm file) and holdfast_addresses (a list).
-    quiet: true
+  ansible.builtin.import_tasks: variables.yaml
 
 - name: Install the package
   ansible.builtin.import_tasks: install.yaml
+  vars:
+    holdfast_source: "{{ holdfast_package }}"
+    holdfast_cache: /var/cache/holdfast
 
 - name: Form the cluster
   ansible.builtin.import_tasks: cluster.yaml
 
+# Two servers need their witness before a daemon restarts.
+- name: Choose the witness
+  ansible.builtin.include_tasks: witness.yaml
+  when: holdfast_witness is not none and holdfast_speaks | bool
+
+- name: Change the settings of the nodes
+  ansible.builtin.include_tasks: settings.yaml
+  when: holdfast_metrics is not none or holdfast_notifications is not none or holdfast_watchdog is not none
+
 - name: Define the groups
-  ansible.builtin.import_tasks: groups.yaml
-  when: holdfast_groups_file | length > 0 and inventory_hostname == ansible_play_batch[0]
+  ansible.builtin.include_tasks: groups.yaml
+  when: holdfast_groups_file | length > 0 and holdfast_speaks | bool
