@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { loadConfig } from '../../../src/config/load.ts';
 import { HOLDFAST, PATIENCE_MS } from '../../tools/demo/embedded-cluster.ts';
 import { freeEndpoints } from '../../tools/demo/loopback.ts';
-import { marked, removeControlGroups, signalAll } from '../../tools/demo/processes.ts';
+import { MARK, marked, removeControlGroups, signalAll } from '../../tools/demo/processes.ts';
 import { until } from '../../tools/until.ts';
 import { AnsibleSite, type Played } from './ansible-site.ts';
 import { LIMIT_MS } from './workspace.ts';
@@ -19,10 +19,12 @@ const CHECK = ['--check', '--diff', '-vvv'];
 const HOOK = 'secret-of-the-webhook';
 const PASSWORD = 'secret-of-the-group';
 const ARGUMENTS = ['/bin/true', '0027', 'no', '{{ left alone }}', '$HOME \\1 "ü😀" #', '[1]'];
-const groupsFile = (seconds: number) => `groups:
+const groupsFile = (seconds: number, mark: string) => `groups:
   - name: app
     resources:
-      - { type: application, command: [/bin/sleep, "${seconds}"], environment: { KEY: ${PASSWORD} } }
+      - type: application
+        command: [/bin/sleep, "${seconds}"]
+        environment: { KEY: ${PASSWORD}, ${MARK}: ${mark} }
 `;
 
 /** `program` is the path or the name of `ansible-playbook`. */
@@ -87,7 +89,7 @@ export function testTheRole(program: string): void {
     const argv = [HOLDFAST, 'witness', ...options];
     spawn(process.execPath, argv, { env: site.environment, stdio: 'ignore' });
     await wait('the witness has a secret', () => existsSync(site.path('witness/secret')));
-    writeFileSync(site.path('app.yaml'), groupsFile(86_400));
+    writeFileSync(site.path('app.yaml'), groupsFile(3_600, site.directory));
     variables = {
       cluster: `"${CLUSTER}"`,
       detection: '1s',
@@ -141,6 +143,7 @@ export function testTheRole(program: string): void {
       witness: { votes: true, problem: null },
       groups: [{ group: 'app', phase: 'serving' }],
     });
+    expect(application()).toHaveLength(1);
     for (const node of TWO)
       expect(await loadConfig(site.fileOf(node))).toMatchObject({
         clusterId: CLUSTER,
@@ -159,7 +162,7 @@ export function testTheRole(program: string): void {
   });
 
   test('check mode names each change of an installed cluster, and makes none', () => {
-    writeFileSync(site.path('other.yaml'), groupsFile(86_401));
+    writeFileSync(site.path('other.yaml'), groupsFile(3_601, site.directory));
     const more = { metrics: '"{{ own }}"', witness: '""', groups_file: 'other.yaml' };
     withoutEffect(() => {
       const played = play(more, ...CHECK);
