@@ -21,7 +21,8 @@ const ALPHABETS = String.raw`[\p{sc=Latin}\p{sc=Greek}\p{sc=Cyrillic}]`;
 /** Emoji and scripts such as Arabic need joiners and variation selectors. Latin, Greek and Cyrillic do not. */
 const JOINING = String.raw`[[\p{L}\p{M}\p{Extended_Pictographic}\p{Emoji_Modifier}]--${ALPHABETS}]`;
 const PART_OF_WRITING = String.raw`(?<=${JOINING})[\p{Join_Control}\p{Variation_Selector}]`;
-const BLANK_OR_UNSEEN = String.raw`[[\p{White_Space}\p{Cc}\p{Cf}\p{Default_Ignorable_Code_Point}\p{Noncharacter_Code_Point}]--[ \n\r]]`;
+const UNSEEN = String.raw`\p{Cc}\p{Cf}\p{Default_Ignorable_Code_Point}\p{Noncharacter_Code_Point}`;
+const BLANK_OR_UNSEEN = String.raw`[[\p{White_Space}${UNSEEN}]--[ \n\r]]`;
 
 /** Made on demand: Unicode's tables cost milliseconds, and most files have only ASCII. */
 export function invisibleCharacters(): RegExp {
@@ -153,7 +154,7 @@ function invisibleAt(text: string, offset: number, place: string): Omit<OddChara
   const character = String.fromCodePoint(text.codePointAt(offset) ?? 0);
   const kind = KINDS.find(([pattern]) => pattern.test(character))?.[1] ?? 'a zero-width character';
   const detail = `${place} has the invisible character ${codePointAt(text, offset)}, ${kind}`;
-  const remedy = `remove it, or type a plain space; a value that needs it takes ${escapeOf(character)} in double quotes`;
+  const remedy = `remove it, or type a plain space; to keep it, write ${escapeOf(character)} in double quotes`;
   return { offset, severity: 'error', detail, remedy };
 }
 

@@ -12,7 +12,7 @@ import {
 } from '../cluster/definition.ts';
 import { isName } from '../cluster/name.ts';
 import { parameterOnNode } from '../cluster/parameters.ts';
-import { defined, mapValues } from '../lib/map.ts';
+import { defined, mapValues, onceForEach } from '../lib/map.ts';
 import type { ActionTimeouts, Form } from '../resources/manifest.ts';
 import { MANIFESTS } from '../resources/manifests.ts';
 import type { Path } from './fault.ts';
@@ -108,13 +108,13 @@ export function readResource(
   };
 }
 
-const KEYS_BY_TYPE = new Map<Form, readonly string[]>();
+const keysOf = onceForEach((type: Form) => [
+  ...knownKeys(type.schema),
+  ...knownKeys(resourceSchema),
+]);
 
 function checkKeys(source: Source, path: Path, raw: Raw, type: Form): boolean {
-  const known = KEYS_BY_TYPE.getOrInsertComputed(type, () => [
-    ...knownKeys(type.schema),
-    ...knownKeys(resourceSchema),
-  ]);
+  const known = keysOf(type);
   const unknown = Object.keys(raw).filter((key) => !known.includes(key) && !EXTENSION.test(key));
   for (const key of unknown) {
     if (key === 'role' && 'service' in type) {
@@ -132,21 +132,23 @@ function checkKeys(source: Source, path: Path, raw: Raw, type: Form): boolean {
 
 /** A layer lies on the one before it, and a volume group on all that are still unused. Null: there is none. */
 function withReferences(source: Source, path: Path, given: Raw, type: Form, earlier: Earlier) {
+  if (type.refersTo === undefined) return given;
   const filled = { ...given };
   const isSound = earlier.read.length === earlier.written.length;
-  for (const [key, allowed] of Object.entries(type.refersTo ?? {})) {
+  for (const [key, allowed] of Object.entries(type.refersTo)) {
     if (
       key in given ||
       (key === 'on' && ('device' in given || textAt(given, 'routed')?.toLowerCase() === 'true'))
     )
       continue;
     const used = key === 'disks' ? earlier.read.flatMap(referencesOf) : [];
+    const types = [allowed].flat();
     const names = earlier.written
-      .filter((resource) => [allowed].flat().includes(resource.type ?? ''))
+      .filter((resource) => types.includes(resource.type ?? ''))
       .flatMap(({ name }) => (name === null || !isName(name) || used.includes(name) ? [] : name));
     if (names.length > 0) filled[key] = key === 'disks' ? names : names.at(-1);
     else if (key !== 'on') {
-      const remedy = `list a ${[allowed].flat()[0]} before it`;
+      const remedy = `list a ${types[0]} before it`;
       // Otherwise a faulty resource may be the one that is meant.
       if (isSound) source.error('UNKNOWN_DEPENDENCY', path, 'it has no underlying disk', remedy);
       return null;
@@ -240,7 +242,7 @@ export function checkDependencies(
     const refersTo = MANIFESTS.get(definition.type)?.refersTo ?? {};
     const targetsOf = (key: string) => [definition.parameters[key] ?? []].flat().map(String);
     const allowedAt = (key = '') => [refersTo[key] ?? []].flat();
-    for (const key of Object.keys(refersTo)) {
+    for (const key of Object.keys(refersTo).filter((each) => each in definition.parameters)) {
       for (const target of targetsOf(key)) {
         const found = types.get(target) ?? '';
         // A resource whose own type is unknown is a fault already.

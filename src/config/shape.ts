@@ -6,6 +6,7 @@
 import { z } from 'zod';
 import { writtenDuration } from '../lib/duration.ts';
 import { isProblemCode } from '../lib/error.ts';
+import { onceForEach } from '../lib/map.ts';
 import { nearest } from '../lib/nearest.ts';
 import type { ProblemCode } from '../lib/problems.ts';
 import type { Path } from './fault.ts';
@@ -18,6 +19,9 @@ import { causeAndRemedy, expectation } from './wording.ts';
 export const EXTENSION = /^x-/;
 const isExtension = (key: string): boolean => EXTENSION.test(key);
 
+/** A compiled schema passes over the many keys that a part leaves out at no cost. */
+const compiled = onceForEach((schema: z.ZodType) => z.compile(schema));
+
 /** Returns the parsed value, or reports faults to `source` and returns null. */
 export function readPart<S extends z.ZodType>(
   source: Source,
@@ -28,7 +32,7 @@ export function readPart<S extends z.ZodType>(
   const mark = source.faults.length;
   let given =
     isMap(raw) && Object.keys(raw).some(isExtension) ? pick(raw, (key) => !isExtension(key)) : raw;
-  let result = schema.safeParse(given);
+  let result = (compiled(schema) as S).safeParse(given);
   for (const reread of [otherReadings, oldUnits]) {
     if (result.success) break;
     const readings = reread(source, path, result.error.issues, (inner) =>
