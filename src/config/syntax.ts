@@ -52,6 +52,12 @@ export function explained(text: string, { code, offset, reason }: ParserError): 
     return at(offset, 'this value begins with a special character', 'put it in quotes');
   if (!/^(bad indentation|end of the stream)/.test(reason))
     return at(offset, reason, 'correct it; a value in single quotes may have any character');
+  if (/[`@%]/.test(text.charAt(offset)))
+    return at(
+      offset,
+      `YAML reserves the character ${text[offset]}`,
+      'put the value in quotes, or remove the line',
+    );
   if (before.trim() === '')
     return at(offset, 'this line is indented wrongly', 'align it with its block');
   if (text[offset] === ':')
