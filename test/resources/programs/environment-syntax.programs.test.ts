@@ -46,4 +46,4 @@ it('a random file gives the variables that systemd gives, unless it is refused',
     compared += 1;
   }
   expect(compared).toBeGreaterThan(FILES / 2);
-}, 14_000);
+}, 120_000);

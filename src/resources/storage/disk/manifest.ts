@@ -6,18 +6,21 @@ import { parsed, words } from '../../values.ts';
 
 const IDENTITY = 'the identity (naa.6001405…) that `holdfast disk list` prints';
 
-/** A device name is refused, because it can change at each boot. YAML takes some identities for numbers. */
-const identity = parsed(
-  (value) => (typeof value === 'object' ? null : usualIdentity(String(value))),
-  `${IDENTITY}, or the same WWID as udev or multipath writes it, never a device name`,
+const IDENTITY_RULE = `${IDENTITY}, or the same WWID as udev or multipath writes it, never a device name`;
+
+/** `t10.…` has spaces. A device name is refused, because it can change at each boot. */
+function identityText(value: unknown): string | null {
+  const text = typeof value === 'string' ? value.trim() : '';
+  return /^[\x20-\x7e]{1,255}$/.test(text) && !text.startsWith('/') ? text : null;
+}
+
+/** YAML takes some identities for numbers. */
+const writtenIdentity = parsed(
+  (value) =>
+    (typeof value === 'object' ? null : usualIdentity(String(value))) ?? identityText(value),
+  IDENTITY_RULE,
   { type: ['string', 'number'] },
 );
-
-/** The records of a disk go by the text in the log, which may be from an earlier release. So it stays as it is. */
-const committedIdentity = z
-  .string()
-  .trim()
-  .regex(/^[ -.0-~][ -~]{0,254}$/, `expected ${IDENTITY}`);
 
 /** SPC-4 numbers. Types 7 and 8 are left out: they make every registrant a holder. */
 const RESERVATION_TYPES: Readonly<Record<string, 1 | 3 | 5 | 6>> = {
@@ -46,9 +49,10 @@ const devices = z.union(
   'expected a path, or a list of paths',
 );
 
-export const diskSchema = z
+/** The records of a disk go by the identity as the log spells it, which may be from an earlier release. */
+export const committedDiskSchema = z
   .strictObject({
-    identity: identity.optional(),
+    identity: parsed(identityText, IDENTITY_RULE).optional(),
     device: devices.optional(),
     adapter: z.enum(['scsi', 'multipath', 'nvme', 'emulated']).optional(),
     'reservation-type': reservationType.optional(),
@@ -80,9 +84,18 @@ export const diskSchema = z
     for (const why of device.flatMap((path) => whyNoWholeDisk(path) ?? [])) refuse('device', why);
   });
 
-export const committedDiskSchema = diskSchema.safeExtend({
-  identity: committedIdentity.optional(),
-});
+export const diskSchema = committedDiskSchema
+  .safeExtend({ identity: writtenIdentity.optional() })
+  .superRefine(({ identity, device }, context) => {
+    // An emulated disk may have any name.
+    if (identity === undefined || device?.some((path) => EMULATED.test(path))) return;
+    if (usualIdentity(identity) === null)
+      context.addIssue({
+        code: 'custom',
+        path: ['identity'],
+        message: `expected ${IDENTITY_RULE}`,
+      });
+  });
 
 /** All members of a volume register, so the type of its reservation is fixed. */
 export const volumeDiskSchema = z
