@@ -29,7 +29,7 @@ export function parseWitnessAddress(text: string): WitnessAddress | null {
   return { kind: 'network', host, port: Number(port), key };
 }
 
-/** For what an operator writes. An identity gets its usual spelling, and any other text stays, also a link to a disk. */
+/** Gives an identity that an operator has written its usual spelling. Any other text stays, also a link to a disk. */
 export function usualWitness(text: string): string {
   const [, disk] = /^disk:([^/].*)$/i.exec(text) ?? [];
   const identity = disk === undefined ? null : usualIdentity(disk);

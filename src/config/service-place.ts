@@ -4,7 +4,7 @@ import { withNeeds } from '../cluster/dependencies.ts';
 import { replicatedBelow } from '../cluster/mirror.ts';
 import { isReadReplica, READ_REPLICA } from '../cluster/read-replica.ts';
 import { MANIFESTS } from '../resources/manifests.ts';
-import { mountOptionsOf, mountsAround, slowedBySync } from '../resources/service-mounts.ts';
+import { mountOptionsOf, mountsAround, slowedPrograms } from '../resources/service-mounts.ts';
 import { mountPointOf } from '../resources/storage/below.ts';
 import type { PlacedResource } from './resources.ts';
 import type { Source } from './source.ts';
@@ -54,7 +54,7 @@ function warnOfSharedMount(
 ): void {
   const mountPoint = mountPointOf(filesystem);
   if (mountPoint === null || mountOptionsOf(filesystem).includes('sync')) return;
-  const affected = slowedBySync(filesystem, all);
+  const affected = slowedPrograms(filesystem, all);
   if (affected.length === 0) return;
   const names = affected.map(({ name }) => name).join(', ');
   source.warn(

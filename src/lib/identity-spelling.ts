@@ -14,7 +14,7 @@ const LINK = /^(\/dev\/(disk\/by-id|mapper)\/)?((dm-uuid-)?mpath-|dm-name-|scsi-
 const NAA = '6[\\da-f]{31}|[2-5][\\da-f]{15}';
 const EUI = '(?:[\\da-f]{8}){2,4}';
 
-/** Each pattern with the prefix that Linux gives its digits. scsi_id and multipath write the designator's type first. */
+/** Linux's prefix for the digits of each pattern. scsi_id and multipath write the designator's type first. */
 const HEXADECIMAL = [
   ['naa', `(?:naa\\.0x|0x|3)?(${NAA})`],
   ['eui', `(?:eui\\.0x|2)(${EUI})`],

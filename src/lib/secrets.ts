@@ -42,7 +42,10 @@ export function hideUnparsed(output: string): string {
   });
 }
 
-/** The forms in which a text may quote the value: whole, line by line, after `NAME=`, as the password of a URL, and each in JSON. */
+/**
+ * The forms in which a text may quote the value: whole, line by line, after `NAME=`, as the password of a URL, and
+ * each in JSON.
+ */
 export function formsOf(value: string): readonly string[] {
   const password = /:\/\/[^:/]*:([^@]+)@/.exec(value)?.[1] ?? '';
   return [value, value.slice(value.indexOf('=') + 1), password, ...value.split(/[\r\n]+/)]

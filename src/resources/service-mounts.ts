@@ -1,5 +1,5 @@
 /**
- * Which file system holds a service, and how it is mounted for a service that needs `sync` only with some settings. Pure.
+ * Which file system holds a service, and how it is mounted for one that needs `sync` only with some settings. Pure.
  *
  * An operator may give nginx such settings at any moment, and a mount cannot read them. So the mount takes precautions.
  * It gets `sync` unless that would slow down another program. Otherwise the owner adds the option when it sees such
@@ -37,7 +37,7 @@ export function homeIn(all: Resources, service: ResourceDefinition) {
 }
 
 /** The programs on this file system that have no use for the option `sync`. */
-export function slowedBySync(filesystem: ResourceDefinition, all: Resources): Resources {
+export function slowedPrograms(filesystem: ResourceDefinition, all: Resources): Resources {
   return all.filter((other) => {
     const service = serviceOf(other);
     if (service === undefined)
@@ -55,7 +55,7 @@ export function syncsAsPrecaution(all: Resources, serviceName: string): boolean 
   return (
     home?.type === 'filesystem' &&
     !mountOptionsOf(home).includes('async') &&
-    slowedBySync(home, all).length === 0
+    slowedPrograms(home, all).length === 0
   );
 }
 

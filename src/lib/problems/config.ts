@@ -9,7 +9,8 @@ export const CONFIG = {
   NOT_UTF8: {
     cause: 'the text is not UTF-8, and Holdfast reads no other encoding',
     remedy:
-      'save it as UTF-8, or convert it: `file FILE` names its encoding, and `iconv -f LATIN1 -t UTF-8 FILE` or `iconv -f UTF-16 -t UTF-8 FILE` prints it in UTF-8',
+      'save it as UTF-8, or convert it: `file FILE` names its encoding, and ' +
+      '`iconv -f LATIN1 -t UTF-8 FILE` or `iconv -f UTF-16 -t UTF-8 FILE` prints it in UTF-8',
   },
   IMPORT_NOT_WRITTEN: {
     cause: 'the groups file cannot be created; the import never overwrites a file',

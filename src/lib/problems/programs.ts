@@ -9,7 +9,8 @@ export const PROGRAMS = {
   ENVIRONMENT_FILE_INVALID: {
     cause: "a line of this node's `environment-file` cannot be read",
     remedy:
-      'correct that line on the node; write NAME=VALUE, with single quotes around an unusual value; `iconv -f LATIN1 -t UTF-8 FILE` converts Latin-1',
+      'correct that line on the node; write NAME=VALUE, with single quotes around an unusual value; ' +
+      '`iconv -f LATIN1 -t UTF-8 FILE` converts Latin-1',
   },
   FILES_DIFFER: {
     cause: "a local file of the group is not the same as on the group's owner",

@@ -49,7 +49,8 @@ export const SERVERS = {
   SERVICE_NEEDS_SYNC: {
     cause: "the service's settings accept uploads, which a power loss could undo on this mount",
     remedy:
-      'add `sync` to the `options` of the file system, and apply that, which restarts the group; or move a running group',
+      'add `sync` to the `options` of the file system, and apply that, which restarts the group; ' +
+      'or move a running group',
     lasts: true,
   },
   SERVICE_PORT_DIFFERS: {

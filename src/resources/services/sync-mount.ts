@@ -41,7 +41,8 @@ export async function addSyncOption(
     try {
       await setup.asRoot.run('mount', '--options-source=mtab', '-o', 'remount,sync', directory);
       // The option affects all users of the file system, so it is logged. Only a start has an output.
-      const notice = `remounted ${directory} with the option sync, which ${unsyncedSetting ? nameOf(unsyncedSetting) : 'this service'} needs`;
+      const cause = unsyncedSetting ? nameOf(unsyncedSetting) : 'this service';
+      const notice = `remounted ${directory} with the option sync, which ${cause} needs`;
       log(notice);
       if (setup.isOfStart) await setup.asRoot.run('echo', `holdfast: ${notice}`);
       // A remount does not write what the running server has acknowledged before.
