@@ -2,6 +2,7 @@
 import { expect, it, vi } from 'vitest';
 import type { Command } from '../../src/cluster/command.ts';
 import { DEFAULT_POLICY } from '../../src/cluster/policy.ts';
+import { deriveTimeouts } from '../../src/cluster/timing.ts';
 import type { Runtime } from '../../src/daemon/runtime.ts';
 import { SLICE } from '../../src/operator/in-slices.ts';
 import { createOperatorView, type OperatorViewOptions } from '../../src/operator/operator-view.ts';
@@ -26,6 +27,27 @@ it('a difference of many groups is worked out in turns, and the last of them can
   const refused = view.apply({ ...wanted, groups: [...groups, bad], dryRun: false }, 'ada');
   await expect(refused).rejects.toMatchObject({ context: { name: 'bad' } });
   expect(command).not.toHaveBeenCalled();
+});
+
+it.each([
+  [300, 10],
+  [6_000, 256],
+])('with a lease of %i ms, %i new groups are committed at once', async (leaseMs, expected) => {
+  let [open, most] = [0, 0];
+  const submit = async () => {
+    most = Math.max(most, ++open);
+    await Promise.resolve();
+    open -= 1;
+    return { ok: true };
+  };
+  const timeouts = deriveTimeouts({ detectionMs: 100, leaseMs });
+  const driver = aNode({ replica: { state: serving }, config: { timeouts } });
+  const world = { clock: { after: async () => undefined } };
+  const runtime = { driver, world, submit } as unknown as Runtime;
+  const groups = Array.from({ length: 260 }, (_, i) => ({ ...definition(`g${i}`), resources: [] }));
+  const wanted = { groups, gone: [], capacities: {}, prune: false, yes: false, dryRun: false };
+  await createOperatorView(runtime, {} as OperatorViewOptions).apply(wanted, 'ada');
+  expect(most).toBe(expected);
 });
 
 it('a refusal does not repeat its code among its facts', async () => {

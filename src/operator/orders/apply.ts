@@ -42,6 +42,8 @@ import { refuseUnsafeChanges } from './unsafe-changes.ts';
 const STOP_LIMIT_MS = 12_000;
 /** Each batch waits for a leader that is busy with the groups of the last one. */
 const COMMITTED_AT_ONCE = 256;
+/** A node applies a batch in one turn of its loop. Each new group gets four times the time that it may need there. */
+const MS_FOR_EACH_GROUP = 16;
 
 type Guarded = Pick<RequestOf<'apply'>, 'revisions' | 'dryRun'>;
 
@@ -141,7 +143,9 @@ const applyExactly: Operation<'apply'> = async (context, request, by) => {
     }
     made.push(`${what}d ${name}`);
   };
-  for (const batch of batchesOf(planned)) await Promise.all(batch.map(make));
+  const { electionTimeoutMs } = runtime.driver.config.timeouts;
+  const most = Math.min(COMMITTED_AT_ONCE, electionTimeoutMs / MS_FOR_EACH_GROUP);
+  for (const batch of batchesOf(planned, most)) await Promise.all(batch.map(make));
   return answer(runtime, { changes, done: true });
 };
 
@@ -227,12 +231,12 @@ async function stop(context: OperatorContext, group: GroupId, by: string): Promi
 }
 
 /** New groups may be committed in any order, so they share writes. Each other change is a batch of its own. */
-function batchesOf(changes: readonly Change[]): readonly (readonly Change[])[] {
+function batchesOf(changes: readonly Change[], most: number): readonly (readonly Change[])[] {
   const isNewGroup = ({ subject, what }: Change) => subject === 'group' && what === 'create';
   const batches: Change[][] = [];
   for (const change of changes) {
     const last = batches.at(-1);
-    if (last?.[0] && last.length < COMMITTED_AT_ONCE && isNewGroup(last[0]) && isNewGroup(change))
+    if (last?.[0] && last.length < most && isNewGroup(last[0]) && isNewGroup(change))
       last.push(change);
     else batches.push([change]);
   }
