@@ -89,7 +89,7 @@ does anything; in a script, pass --yes. It never touches the data on the disks.
   addresses: {node2: {lan-a: "10.1.0.22:7400"}}
 
 Several files count as one. A group with a \`revision\`, as \`holdfast show\` prints it, is refused if
-it has changed since. A group without one overwrites whatever is there.
+it has changed since. A group without one overwrites the present definition.
 
 To change a node's address, add the new address to the machine first, and remove the old one last.
 The command waits until the groups in the file are served. An edit of a serving group that fails is

@@ -3,8 +3,8 @@
  * after `<(…)`. It waits for the writer without a deadline, as `cat` does.
  */
 import { createReadStream } from 'node:fs';
-import { stat } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
+import { stat } from './files.ts';
 
 const STANDARD_INPUT = '-';
 

@@ -98,7 +98,7 @@ export const PATH_EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, nu
       'daemon/raft/io/log-reserve.ts': 2,
       'daemon/raft/io/open-database.ts': 5,
       'daemon/raft/io/watermark-file.ts': 5,
-      'daemon/trace/trace-file.ts': 5,
+      'daemon/trace/trace-file.ts': 4,
       'daemon/witness/io/network/records.ts': 7,
       'lease/guardian/left-over.ts': 4,
       'lease/guardian/succession.ts': 3,
@@ -128,9 +128,7 @@ export const PATH_EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, nu
     'linux/disk/unmounter/main.js': 6,
   },
   'The operator names this input, and it is only read.': {
-    'config/source.ts': 1,
-    'cli/groups/import.ts': 1,
-    'cli/inspect/plan.ts': 1,
+    'linux/input.ts': 1,
   },
 };
 

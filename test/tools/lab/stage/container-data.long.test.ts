@@ -117,7 +117,7 @@ test('after the upgrade, the log holds the group back', async () => {
 
 test('`disposable` ends the alert without a restart, and taking it back brings the alert back', async () => {
   const { groups } = parse(await stage.ok(1, 'holdfast show web'));
-  const [before] = groups;
+  const [{ revision: _, ...before }] = groups;
   const container = { ...before.resources.at(-1), disposable: [NOTES] };
   await expectApplied({ ...before, resources: before.resources.with(-1, container) });
   await stage.waitForGroup('web', 'may move', ({ unsafeRestart }) => unsafeRestart === undefined);
