@@ -19,6 +19,8 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
   footprint:
     'what an idle node costs: [--members 3,5,9] [--groups 1,10,100,1000] [--empty] [--seconds N] [--limit S]',
   groups: 'how calm a cluster of many groups is: [--groups 10,1000] [--detection D] [--seconds N]',
+  interfaces:
+    'what each question costs: [--groups 1,30,300] [--processes N] [--runs N] [--seconds N] [--alone]',
   volume:
     'how long clients wait for a group on its own disk, and on a volume: [--runs N] [--fault F]',
   mirror: 'what a mirrored disk costs, beside DRBD: [--only writes|failovers] [--runs N]',
@@ -31,6 +33,7 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
 const FILES: Readonly<Record<string, string>> = {
   clients: 'clients/main.ts',
   failover: 'failover/main.ts',
+  interfaces: 'interfaces/main.ts',
   mirror: 'mirror/main.ts',
   peers: 'peers/main.ts',
   steady: 'steady/main.ts',

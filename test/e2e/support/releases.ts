@@ -3,7 +3,15 @@
  * history, and a later release with a made-up next feature level. Both use our packages.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempDisposableSync,
+  readFileSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { PackageOptions } from '../../../config/package/layout.ts';
@@ -32,6 +40,17 @@ export function packPrevious(directory: string, options: PackageOptions): void {
     for (const build of [deb.buildDeb, deb.buildWitnessDeb, rpm.buildRpm, rpm.buildWitnessRpm])
       await build(${JSON.stringify(options)});`;
   execFileSync(process.execPath, ['--input-type=module', '--eval', script], { cwd: directory });
+}
+
+/** Bundles the pinned commit with its own scripts, where the nodes of a laboratory see it. Answers its program. */
+export async function bundlePrevious(): Promise<string> {
+  using source = mkdtempDisposableSync(join(tmpdir(), 'holdfast-previous-'));
+  extract(PREVIOUS_COMMIT, ['.'], source.path);
+  withPackages(source.path);
+  const { bundle, packageVersion } = await import(join(source.path, 'config/package/bundle.ts'));
+  const outDirectory = join(root, 'node_modules/.cache/holdfast-previous-bundle');
+  await bundle({ version: packageVersion(), outDirectory });
+  return join(outDirectory, 'holdfast.js');
 }
 
 function extract(commit: string, paths: readonly string[], directory: string): void {

@@ -160,7 +160,7 @@ export function ledgerApplication(address: string, directory: string): object {
 }
 
 /** Groups that have only a floating address. All prefer node1. */
-export function addressGroups(count: number): readonly object[] {
+export function addressGroups(count: number) {
   return Array.from({ length: count }, (_, i) => {
     const address =
       i < 100 ? `10.99.3.${100 + i}/24` : `10.98.${Math.floor(i / 250)}.${1 + (i % 250)}/16`;
