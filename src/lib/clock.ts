@@ -22,6 +22,9 @@ export type AlarmClock = Clock & {
  */
 export const WITHDRAWN = 'withdrawn';
 
+/** Regular work for single resources, such as a monitor, begins at multiples of this time. */
+export const SLOT_MS: Millis = 200;
+
 /** The next multiple of `everyMs`. Periodic checks that wake together can share one query of the kernel. */
 export function nextMoment(now: Millis, everyMs: Millis): Millis {
   return (Math.floor(now / everyMs) + 1) * everyMs;

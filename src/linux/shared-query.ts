@@ -9,13 +9,15 @@ import { monotonicClock } from './clock.ts';
 const LONG_LIST = 50;
 const PAUSE_PER_ENTRY_MS: Millis = 0.1;
 const LONGEST_PAUSE_MS: Millis = 100;
+/** Timers that are due at the same moment ring within this time. */
+const GATHER_MS: Millis = 2;
 
 export class SharedQuery<T> {
   readonly #read: () => Promise<T>;
   /** The query that has not begun yet. */
   #next: Promise<T> | null = null;
-  /** Resolves when the next query may begin. */
-  #paused: Promise<unknown> = Promise.resolve();
+  /** Resolves when the last query has ended, with the end of the pause after a long list. Null: it was short. */
+  #last: Promise<Millis | null> = Promise.resolve(null);
 
   constructor(read: () => Promise<T>) {
     this.#read = read;
@@ -23,18 +25,23 @@ export class SharedQuery<T> {
 
   /** Rejects if the query does. */
   ask(): Promise<T> {
-    this.#next ??= this.#paused.then(() => {
+    this.#next ??= this.#last.then(pauseUntil).then(() => {
       this.#next = null;
       const answer = this.#read();
-      this.#paused = answer.then(pauseAfter, () => {});
+      this.#last = answer.then(endOfPauseAfter, () => null);
       return answer;
     });
     return this.#next;
   }
 }
 
-async function pauseAfter(answer: unknown): Promise<void> {
+function endOfPauseAfter(answer: unknown): Millis | null {
   const length = answer instanceof Map ? answer.size : 1;
-  if (length > LONG_LIST)
-    await monotonicClock.after(Math.min(length * PAUSE_PER_ENTRY_MS, LONGEST_PAUSE_MS));
+  if (length <= LONG_LIST) return null;
+  return monotonicClock.now() + Math.min(length * PAUSE_PER_ENTRY_MS, LONGEST_PAUSE_MS);
+}
+
+function pauseUntil(endMs: Millis | null): Promise<void> | null {
+  if (endMs === null) return null;
+  return monotonicClock.after(Math.max(GATHER_MS, endMs - monotonicClock.now()));
 }

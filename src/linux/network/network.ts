@@ -25,7 +25,7 @@ import { encodeRoute, LAST_METRIC, RTM_NEWROUTE } from './route-message.ts';
 const RTM_NEWLINK = 16;
 const RTM_DELLINK = 17;
 const RTM_GETLINK = 18;
-const RTM_NEWADDR = 20;
+export const RTM_NEWADDR = 20;
 const RTM_DELADDR = 21;
 const RTM_GETADDR = 22;
 const IFLA_ADDRESS = 1;
@@ -39,11 +39,11 @@ const IFLA_MACVLAN_MODE = 1;
 const MACVLAN_MODE_BRIDGE = 4;
 const IFA_ADDRESS = 1;
 const IFA_LOCAL = 2;
-const IFA_CACHEINFO = 6;
-const IFA_FLAGS = 8;
+export const IFA_CACHEINFO = 6;
+export const IFA_FLAGS = 8;
 const IFA_RT_PRIORITY = 9;
 const IFA_F_NODAD = 0x02;
-const IFA_F_DADFAILED = 0x08;
+export const IFA_F_DADFAILED = 0x08;
 const RT_SCOPE_UNIVERSE = 0;
 const RT_SCOPE_HOST = 254;
 const IFF_UP = 0x1;
@@ -188,11 +188,20 @@ export async function deleteAddress(device: string, address: string): Promise<vo
 export type AddressState = 'absent' | 'usable' | 'duplicate' | 'ahead';
 
 export async function addressState(device: string, address: string): Promise<AddressState> {
+  return (await addressOn(device, address)).state;
+}
+
+/** `link` is the device. Null: it is gone. */
+export async function addressOn(
+  device: string,
+  address: string,
+): Promise<{ readonly state: AddressState; readonly link: Link | null }> {
   const { family, bytes } = parseAddress(address);
   const all = await addressQueries[family].ask();
   // The callers that shared the list share this query too.
   const found = await findLink(device);
-  return found === null ? 'absent' : (all.get(placeOf(found.index, bytes))?.state ?? 'absent');
+  const assigned = found && all.get(placeOf(found.index, bytes));
+  return { state: assigned?.state ?? 'absent', link: found };
 }
 
 /** Whether any device of this machine has the address. */

@@ -11,6 +11,7 @@
  */
 import { join } from 'node:path';
 import type { Clock } from '../../lib/clock.ts';
+import type { Millis } from '../../lib/ids.ts';
 import { logsPointer } from '../../lib/last-output.ts';
 import {
   cgroupBase,
@@ -33,6 +34,7 @@ import type { stepsSchema } from './steps/manifest.ts';
 
 /** The share of the start timeout that the lookup of a user may take. */
 const LOOKUP_SHARE = 0.9;
+const LOOK_AT_LOG_EVERY_MS: Millis = 5_000;
 
 /** The guardian would quote a stop command in the daemon's log, and must not wait for a log file. */
 const SILENTLY = ['/bin/sh', '-c', 'exec "$@" >/dev/null 2>&1', 'sh'];
@@ -56,6 +58,7 @@ export class ProcessHomes {
   #bases: Promise<Bases | null> | null = null;
   /** By resource, once made: the guardian is told of them before anything starts. */
   readonly #made = new Map<string, string>();
+  readonly #nextLookMs = new Map<string, Millis>();
 
   constructor(options: ProcessHomeOptions) {
     this.#options = options;
@@ -152,8 +155,11 @@ export class ProcessHomes {
     return join(this.#options.logDirectory, homeOf(action).log);
   }
 
-  /** Shortens the log in the background if it is too long. */
+  /** Shortens the log in the background if it is too long. A look needs a thread, so not each monitor makes one. */
   boundLog(action: Action): void {
+    const now = this.#options.clock.now();
+    if (now < (this.#nextLookMs.get(keyOf(action)) ?? now)) return;
+    this.#nextLookMs.set(keyOf(action), now + LOOK_AT_LOG_EVERY_MS);
     void boundLog(this.logPath(action));
   }
 

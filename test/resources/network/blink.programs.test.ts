@@ -15,5 +15,5 @@ it('what has vanished is put back', { timeout }, async () => {
   });
   const reports = await reportsOf(RUNNER, [directory], timeout);
   expect(reports.filter(({ error }) => error !== null)).toEqual([]);
-  expect(reports).toHaveLength(7);
+  expect(reports).toHaveLength(8);
 });

@@ -2,7 +2,7 @@
  * Disturbs the network and the mount below a running application, and prints a line of JSON for each scenario:
  * `unshare --net --mount node blink-runner.ts DIRECTORY`. Run, executor, watcher and agents are those of the daemon.
  */
-import { deepEqual, doesNotMatch, equal, match } from 'node:assert/strict';
+import { deepEqual, doesNotMatch, equal, match, ok } from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { ResourceDefinition } from '../../../src/cluster/definition.ts';
 import type { NodeContext } from '../../../src/daemon/context.ts';
@@ -11,7 +11,8 @@ import { Executor } from '../../../src/daemon/owner/io/executor.ts';
 import { Watcher } from '../../../src/daemon/owner/io/watcher.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
-import { deleteAddress } from '../../../src/linux/network/network.ts';
+import { watchLinks } from '../../../src/linux/network/link-events.ts';
+import { addAddress, deleteAddress } from '../../../src/linux/network/network.ts';
 import { addRule, deleteRule, hasRule } from '../../../src/linux/network/rules.ts';
 import { GroupResources } from '../../../src/owner/group-resources.ts';
 import type { RunEvent } from '../../../src/owner/run-types.ts';
@@ -38,6 +39,8 @@ import { reporting } from './report-line.ts';
 
 const directory = assertDefined(process.argv[2], 'usage: blink-runner.ts DIRECTORY');
 const [IP, IP6] = ['192.0.2.10', '2001:db8::10'];
+/** The kernel's times of an address count hundredths of a second. */
+const KERNEL_TICK_MS = 20;
 const agents = new Map<string, ResourceAgent>([
   ['filesystem', filesystem],
   ['virtual-mac', virtualMac],
@@ -152,6 +155,29 @@ try {
       process.stderr.write(`the address was back after ${tookMs.join(', ')} ms\n`);
     },
   );
+  await reporting()('a removal is news to the listeners, and a renewal is not', async () => {
+    const renew = () => Promise.all([IP, IP6].map((address) => addAddress(PUBLIC, address, 60)));
+    await renew();
+    await clock.after(KERNEL_TICK_MS);
+    const stop = new AbortController();
+    let looks = 0;
+    watchLinks(stop.signal, async () => {
+      looks += 1;
+    });
+    try {
+      // The listeners also look every two seconds, and a busy machine may need that long.
+      const looksDuring = async (change: () => Promise<unknown>): Promise<number> => {
+        const [before, beganMs] = [looks, clock.now()];
+        for (let round = 0; round < 10; round += 1) await change().then(() => clock.after(30));
+        return looks - before - Math.ceil((clock.now() - beganMs) / 2_000);
+      };
+      ok((await looksDuring(renew)) <= 2);
+      ok((await looksDuring(() => deleteAddress(PUBLIC, IP).then(renew))) > 2);
+    } finally {
+      stop.abort();
+      for (const address of [IP, IP6]) await deleteAddress(PUBLIC, address);
+    }
+  });
   await reporting()('a rule is removed although a narrower one stands before it', async () => {
     const wide = { from: IP, to: '0.0.0.0/0', mark: 0, table: 101, priority: 9 };
     for (const rule of [{ ...wide, mark: 7 }, wide]) await addRule(rule);

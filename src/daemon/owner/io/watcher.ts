@@ -11,7 +11,7 @@
 import type { ResourceDefinition } from '../../../cluster/definition.ts';
 import { groupsBeside } from '../../../cluster/policy.ts';
 import { groupOf } from '../../../cluster/queries.ts';
-import { type Clock, WITHDRAWN } from '../../../lib/clock.ts';
+import { type Clock, SLOT_MS, WITHDRAWN } from '../../../lib/clock.ts';
 import type { GroupId, Millis } from '../../../lib/ids.ts';
 import { seededRandom } from '../../../lib/random.ts';
 import type { Outcome } from '../../../resources/agent.ts';
@@ -59,7 +59,6 @@ type Watch = OfKind<Output, 'watch'> & {
 
 /** Jitter shortens an interval by up to this share, so that the monitors do not all run at once. */
 const JITTER = 0.2;
-const JITTER_STEPS = 1_000;
 /** After a stall of its storage, an application gets this time to work off its queue. */
 export const CATCH_UP_MS: Millis = 10_000;
 
@@ -184,7 +183,12 @@ export class Watcher {
     // The leader must learn soon that a stall is over.
     if (judgement.verdict === 'stalled') return Math.max(0, BETWEEN_TRIES_MS - spentMs);
     if (waiting.length > 0) return 0;
-    return monitorIntervalMs * (1 - (JITTER * this.#random.below(JITTER_STEPS)) / JITTER_STEPS);
+    const jitterMs = Math.floor(monitorIntervalMs * JITTER);
+    // An interval whose jitter is shorter than a slot would lose that jitter.
+    const slotMs = jitterMs < SLOT_MS ? 1 : SLOT_MS;
+    const untilLastSlotMs =
+      monitorIntervalMs - ((this.#ports.clock.now() + monitorIntervalMs) % slotMs);
+    return untilLastSlotMs - slotMs * this.#random.below(Math.floor(jitterMs / slotMs) + 1);
   }
 
   async #judge(watch: Watch, outcome: Outcome, askedMs: Millis): Promise<void> {

@@ -24,6 +24,7 @@ import { probeDuplicate, probeMachine, probeNeighbour } from '../../../linux/net
 import { watchLinks } from '../../../linux/network/link-events.ts';
 import {
   addAddress,
+  addressOn,
   addressState,
   deleteAddress,
   deviceFor,
@@ -429,11 +430,10 @@ async function endUpkeep(running: Running): Promise<void> {
 }
 
 async function look({ address, device, through }: Place): Promise<Outcome> {
-  const state = await addressState(device, address);
+  const { state, link: found } = await addressOn(device, address);
   if (state === 'absent') return notRunning(`${address} is not on ${device}`);
   if (state === 'ahead') return notRunning(`${address} comes before the node's own address`);
   if (state === 'duplicate') return failed('ADDRESS_DUPLICATE', `${address} on ${device}`);
-  const found = await findLink(device);
   // The address is prepared, but not reachable yet.
   if (device !== through && found?.up !== true) return notRunning(`${device} is down`);
   return found?.up === true && found.carrier ? OK : failed('LINK_DOWN', device);

@@ -2,7 +2,7 @@
  * Renews the lifetime of an address. The kernel drops the address a minute after the last renewal, so it does not
  * outlive both daemon and guardian for long.
  */
-import { type Clock, WITHDRAWN } from '../../../lib/clock.ts';
+import { type Clock, nextMoment, SLOT_MS, WITHDRAWN } from '../../../lib/clock.ts';
 import type { Millis } from '../../../lib/ids.ts';
 import { addAddress, addressState } from '../../../linux/network/network.ts';
 
@@ -50,8 +50,10 @@ export class Renewer {
   }
 
   async #repeat(): Promise<void> {
+    const { clock } = this.#options;
     for (;;) {
-      await this.#options.clock.after(RENEW_MS, this.#stopped.signal);
+      const now = clock.now();
+      await clock.after(nextMoment(now + RENEW_MS - SLOT_MS, SLOT_MS) - now, this.#stopped.signal);
       await this.renew();
     }
   }

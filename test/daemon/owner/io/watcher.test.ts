@@ -1,6 +1,7 @@
 /** The watcher reports a proof at once, a suspicion when it has lasted, and no application that waits for its disk. */
 import { describe, expect, it } from 'vitest';
 import { CATCH_UP_MS, Watcher } from '../../../../src/daemon/owner/io/watcher.ts';
+import { SLOT_MS } from '../../../../src/lib/clock.ts';
 import {
   NOT_RUNNING,
   OK,
@@ -64,6 +65,33 @@ function aWatcher(
     if (definition.name in monitors) watcher.watch({ kind: 'watch', definition, context });
   return { clock, broken, health, told, watcher };
 }
+
+describe('regular monitors', () => {
+  async function beginnings(monitorIntervalMs: number): Promise<readonly number[]> {
+    const timesMs: number[] = [];
+    const slow: Monitor = async (time) => {
+      timesMs.push(time.now());
+      await time.after(7);
+      return OK;
+    };
+    await aWatcher({ app: slow }, { app: { monitorIntervalMs } }).clock.advance(300_000);
+    return timesMs;
+  }
+  const pausesOf = (timesMs: readonly number[]) =>
+    timesMs.slice(1).map((ms, at) => ms - (timesMs[at] ?? 0) - 7);
+
+  it.each([1_000, 1_050, 10_000])('share their wake-ups with an interval of %i ms', async (ms) => {
+    const timesMs = await beginnings(ms);
+    expect(new Set(timesMs.map((atMs) => atMs % SLOT_MS))).toEqual(new Set([0]));
+  });
+
+  it.each([200, 500, 1_000, 1_050, 10_000])('vary, and keep an interval of %i ms', async (ms) => {
+    const pausesMs = pausesOf(await beginnings(ms));
+    expect(new Set(pausesMs).size).toBeGreaterThan(1);
+    expect(Math.max(...pausesMs)).toBeLessThanOrEqual(ms);
+    expect(Math.min(...pausesMs)).toBeGreaterThan(0.6 * ms);
+  });
+});
 
 describe('a proof', () => {
   it('is reported once, at the first answer, though the storage hangs', async () => {
