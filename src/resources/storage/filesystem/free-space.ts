@@ -35,16 +35,19 @@ type Finder = (
   survey: Omit<Parameters<typeof largestUse>[0], 'directory'>,
 ) => ReturnType<typeof largestUse>;
 
+type Filling = { readonly unit: 'bytes' | 'inodes'; readonly used: number; readonly step: number };
+
+/** `use` is what the last survey has found. `outdated`: space was freed while the survey ran. */
+type Survey =
+  | { readonly kind: 'none' | 'outdated'; readonly use: null }
+  | { readonly kind: 'running' | 'done'; readonly of: Filling; readonly use: string | null };
+
 /** The free space of one mount. */
 export class FilesystemSpace {
   /** The last step of each kind; 0: none. */
   readonly #steps = { bytes: 0, inodes: 0 };
   readonly #closed = new AbortController();
-  /** The newest survey. Null: there is enough free space. */
-  #survey: { readonly unit: string; readonly used: number; readonly step: number } | null = null;
-  #isSurveying = false;
-  /** What the last survey has found. */
-  #use: string | null = null;
+  #survey: Survey = { kind: 'none', use: null };
 
   /**
    * Answers OK, or status 190 with FILESYSTEM_FILLING or FILESYSTEM_FULL and the figures. It does not wait for `find`,
@@ -55,14 +58,16 @@ export class FilesystemSpace {
     const inodes = this.#gauge('inodes', files, ffree);
     const { step, detail, unit, used } = inodes.step > bytes.step ? inodes : bytes;
     if (step === 0) {
-      [this.#survey, this.#use] = [null, null];
+      const isUnderWay = this.#survey.kind === 'running' || this.#survey.kind === 'outdated';
+      this.#survey = { kind: isUnderWay ? 'outdated' : 'none', use: null };
       return OK;
     }
     if (find !== undefined) this.#surveyIfChanged(find, { unit, used, step });
+    const { use } = this.#survey;
     // A heartbeat has no space for both the figures of a full disk and its use.
-    if (step === FULL) return { status: 190, code: 'FILESYSTEM_FULL', detail: this.#use ?? detail };
-    const use = this.#use === null ? '' : `; ${this.#use}`;
-    return { status: 190, code: 'FILESYSTEM_FILLING', detail: `${detail}${use}` };
+    if (step === FULL) return { status: 190, code: 'FILESYSTEM_FULL', detail: use ?? detail };
+    const withUse = use === null ? detail : `${detail}; ${use}`;
+    return { status: 190, code: 'FILESYSTEM_FILLING', detail: withUse };
   }
 
   /** Ends a survey, because that would keep the mount busy. */
@@ -70,25 +75,21 @@ export class FilesystemSpace {
     this.#closed.abort(WITHDRAWN);
   }
 
-  #surveyIfChanged(
-    find: Finder,
-    now: { unit: 'bytes' | 'inodes'; used: number; step: number },
-  ): void {
-    const { unit, used, step } = now;
+  #surveyIfChanged(find: Finder, now: Filling): void {
+    const { unit, used } = now;
     const { signal } = this.#closed;
     const last = this.#survey;
-    const isSame =
-      last?.unit === unit &&
-      last.step === step &&
-      Math.abs(used - last.used) < used * SURVEY_AGAIN_AT;
-    if (isSame || this.#isSurveying || signal.aborted) return;
-    [this.#survey, this.#isSurveying] = [now, true];
+    const isDue = last.kind === 'none' || (last.kind === 'done' && !isAlike(last.of, now));
+    if (!isDue || signal.aborted) return;
+    this.#survey = { kind: 'running', of: now, use: last.use };
     // The figures alone are a complete answer, so a survey that fails costs nothing.
     void find({ unit, used, signal })
       .catch(() => null)
       .then((use) => {
-        this.#use = use && this.#survey && spaceUseText(use);
-        this.#isSurveying = false;
+        this.#survey =
+          this.#survey.kind === 'outdated'
+            ? { kind: 'none', use: null }
+            : { kind: 'done', of: now, use: use && spaceUseText(use) };
       });
   }
 
@@ -112,4 +113,12 @@ export class FilesystemSpace {
         : `it has reached ${step} % of ${text(size)}`;
     return { step, detail, unit: kind, used: size - free };
   }
+}
+
+function isAlike(last: Filling, now: Filling): boolean {
+  return (
+    last.unit === now.unit &&
+    last.step === now.step &&
+    Math.abs(now.used - last.used) < now.used * SURVEY_AGAIN_AT
+  );
 }
