@@ -29,7 +29,7 @@ export const DRAWN: readonly DrawnRun[] = [
   {
     name: 'postgresql',
     tier: 'core',
-    argv: '--workload postgresql,ledger --except hostile-user --rounds 8',
+    argv: '--workload postgresql,ledger --except hostile-user --rounds 4',
     seed: 7,
   },
   ...Object.entries(SITES_OF_LONG).map(
