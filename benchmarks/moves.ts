@@ -8,12 +8,13 @@ import type { Machine } from '../test/tools/lab/lab.ts';
 import { openLab } from '../test/tools/lab/open-lab.ts';
 import { Campaign, TOY } from './failover/campaign.ts';
 import { faultNamed } from './failover/faults.ts';
+import { levelOff, type Sample } from './level-off.ts';
 import { memoryOf } from './node-cost.ts';
 
 const SAMPLES = 10;
 
 const { values } = parseArgs({
-  options: { moves: { type: 'string', default: '2000' }, json: { type: 'boolean' } },
+  options: { moves: { type: 'string', default: '4000' }, json: { type: 'boolean' } },
 });
 const moves = Number(values.moves);
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
@@ -32,12 +33,12 @@ async function costOf(node: Machine) {
   };
 }
 
-async function sample(nodes: readonly Machine[], done: number): Promise<object> {
+async function sample(nodes: readonly Machine[], done: number): Promise<Sample> {
   const costs = await Promise.all(nodes.map(costOf));
   const most = costs.reduce((a, b) =>
     a.v8HeapMb + a.otherPrivateMb >= b.v8HeapMb + b.otherPrivateMb ? a : b,
   );
-  const line = { moves: done, ...most };
+  const line = { moves: done, privateMb: most.v8HeapMb + most.otherPrivateMb, ...most };
   say(JSON.stringify(line));
   return line;
 }
@@ -56,7 +57,7 @@ try {
     owner = await all.served({ not: owner.id, after: owner.epoch });
     if (done % (moves / SAMPLES) === 0) samples.push(await sample(lab.nodes, done));
   }
-  console.log(JSON.stringify({ lab: 'native', moves, samples }));
+  console.log(JSON.stringify({ lab: 'native', moves, samples, levelOff: levelOff(samples) }));
 } finally {
   await lab.down();
 }

@@ -22,15 +22,18 @@ export async function memoryOf(machine: Machine): Promise<Memory> {
   return { daemon: await of(DAEMON_PATTERN), guardian: await of(GUARDIAN_PATTERN) };
 }
 
-/** Watches the nodes for some seconds. Each rate is that of the node that needs most. */
+/** Watches the nodes for some seconds. Each rate but the mean is that of the node that needs most. */
 export async function idleCost(nodes: readonly Machine[], seconds: number) {
   await pause(CALM_AFTER_MS);
   const before = await Promise.all(nodes.map(cost));
   await pause(seconds * 1_000);
   const after = await Promise.all(nodes.map(cost));
-  const mostPerSecond = (name: keyof Cost): number =>
-    Math.max(...after.map((now, i) => now[name] - (before[i]?.[name] ?? 0))) / seconds;
+  const perSecond = (name: keyof Cost): readonly number[] =>
+    after.map((now, i) => (now[name] - (before[i]?.[name] ?? 0)) / seconds);
+  const mostPerSecond = (name: keyof Cost): number => Math.max(...perSecond(name));
+  const ticksOfAll = perSecond('ticks').reduce((sum, ticks) => sum + ticks, 0);
   return {
+    meanCpuPercent: Math.round((ticksOfAll / nodes.length) * TICK_MS) / 10,
     cpuPercent: Math.round(mostPerSecond('ticks') * TICK_MS) / 10,
     packetsPerSecond: Math.round(mostPerSecond('packets') * 10) / 10,
     memories: await Promise.all(nodes.map(memoryOf)),

@@ -49,7 +49,8 @@ export async function clusterCosts(options: Options): Promise<ClusterCosts> {
     const all = await FailoverLab.start({ lab, say, timeouts, clients: false, program, groups });
     const before = await allServed(all, groups.length);
     await idleCost(lab.nodes, WARM_UP_SECONDS);
-    const { cpuPercent, memories } = await idleCost(lab.nodes, seconds);
+    // The mean, because the number of groups that each node has got differs from run to run.
+    const { meanCpuPercent: cpuPercent, memories } = await idleCost(lab.nodes, seconds);
 
     const leader = lab.guest(Number(before.leader?.replace('node', '')));
     writeFileSync(join(leader.share, 'groups.yaml'), stringify({ groups }));
