@@ -9,6 +9,7 @@ import { parseArgs } from 'node:util';
 import { bundlePrevious, PREVIOUS_COMMIT } from '../../test/e2e/support/releases.ts';
 import { bundledProgram } from '../../test/tools/lab/program.ts';
 import { provide } from '../../test/tools/sandbox/packages.ts';
+import { endWith } from '../help.ts';
 import { DEFAULT_TIMES, EtcdCluster } from '../raft/etcd-cluster.ts';
 import { findEtcd } from '../raft/etcd-packages.ts';
 import { keepResults } from '../results.ts';
@@ -31,9 +32,8 @@ const { values } = parseArgs({
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
 
 function count(text: string): number {
-  if (/^[1-9]\d*$/.test(text)) return Number(text);
-  say(`USAGE: expected a positive whole number, and not "${text}"`);
-  process.exit(2);
+  if (!/^[1-9]\d*$/.test(text)) endWith(2, `expected a positive whole number, and not "${text}"`);
+  return Number(text);
 }
 
 const sizes = values.groups.split(',').map(count);
