@@ -28,7 +28,7 @@ export function checkJoined(
   nodes: Nodes,
   timeouts?: Timeouts,
 ): { readonly wanted: WantedGroups | null; readonly faults: readonly Fault[] } {
-  reportOverlaps(sources);
+  if (sources.length > 1) reportOverlaps(sources);
   const checked = sources.map((source) => checkGroups(source, nodes, timeouts));
   const faults = checked.flatMap((each) => each.faults);
   const parts = checked.flatMap(({ wanted }) => wanted ?? []);

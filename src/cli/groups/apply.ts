@@ -15,14 +15,8 @@ import { type CommandContext, printResult, stateOf, usage } from '../command.ts'
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { renderFaults } from '../render/faults.ts';
 import { paint, type Terminal } from '../render/terminal.ts';
-import { awaitResult, type WaitOptions } from './await-result.ts';
-import {
-  type Goal,
-  groupsFollowFile,
-  groupsVanish,
-  keepingDefinitions,
-  unlessRefused,
-} from './goals.ts';
+import type { WaitOptions } from './await-result.ts';
+import type { Goal } from './goals.ts';
 import { waitFor } from './wait-for.ts';
 
 export type ApplyOptions = WaitOptions & {
@@ -106,19 +100,22 @@ async function read(
 
 /** Only warns, because a node that only votes needs no disk. */
 async function warnOfMissingDisks(context: CommandContext, { groups, volumes = [] }: WantedGroups) {
+  const named = [
+    ...groups.flatMap(({ group, resources }) =>
+      resources
+        .filter(({ parameters }) => 'identity' in parameters)
+        .map((resource) => ({
+          ...resource,
+          name: `group ${group}, resource ${resource.name}`,
+        })),
+    ),
+    ...volumes.map(({ volume, disk }) => ({ ...disk, name: `volume ${volume}` })),
+  ];
+  if (named.length === 0) return;
   const here = (await listDisks()).flatMap(({ identity, otherIdentity }) => [
     identity,
     otherIdentity,
   ]);
-  const named = [
-    ...groups.flatMap(({ group, resources }) =>
-      resources.map((resource) => ({
-        ...resource,
-        name: `group ${group}, resource ${resource.name}`,
-      })),
-    ),
-    ...volumes.map(({ volume, disk }) => ({ ...disk, name: `volume ${volume}` })),
-  ];
   const lines = named.flatMap(({ name, parameters: { identity, ...others } }) => {
     const namesDevice = Object.keys(others).some((key) => key.startsWith('device'));
     if (typeof identity !== 'string' || namesDevice || here.includes(identity)) return [];
@@ -151,6 +148,11 @@ async function make(
   const { terminal } = context;
   if (!context.json) context.print(renderChanges(terminal, asked));
   if (dryRun) return printResult(context, asked, []);
+  // A dry run waits for nothing, and saves the time to load these.
+  const { awaitResult } = await import('./await-result.ts');
+  const { groupsFollowFile, groupsVanish, keepingDefinitions, unlessRefused } = await import(
+    './goals.ts'
+  );
   const gone = changes.filter(({ subject, what }) => subject === 'group' && what === 'delete');
   const edited = changes.flatMap(({ name, edit }) => (edit === undefined ? [] : name));
   const defined = changes.flatMap(({ subject, name }) => (subject === 'group' ? name : []));
