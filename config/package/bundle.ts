@@ -34,11 +34,14 @@ const SMALL_PROGRAMS = {
   'emulated-storage': join(root, 'test/fencing/emulated/main.ts'),
 } as const;
 
-/** Packages written before there were ES modules ask for `require`, also when they are bundled. */
+/**
+ * Packages written before there were ES modules ask for `require`, also when they are bundled. Most commands need it
+ * only for Node's own modules, and are spared the start of the CommonJS loader.
+ */
 const BANNER = [
-  "import { createRequire as holdfastRequire } from 'node:module';",
-  'const require = holdfastRequire(import.meta.url);',
-  "const __filename = new URL(import.meta.url).pathname, __dirname = __filename.replace(/[^/]+$/, '');",
+  'const require = (id) => process.getBuiltinModule(id) ??',
+  "  process.getBuiltinModule('node:module').createRequire(import.meta.url)(id);",
+  'const __filename = import.meta.filename, __dirname = import.meta.dirname;',
 ].join('\n');
 
 /** Of koffi, what runs: not its C++ sources, documentation and other C libraries. */

@@ -6,7 +6,7 @@
  */
 
 import { type Command, Option } from 'commander';
-import { WITNESS_OPTIONS } from '../daemon/witness/io/network/argv.ts';
+import { WITNESS_OPTIONS } from '../daemon/witness/io/network/options.ts';
 import { type CommandContext, contextOf } from './command.ts';
 import type { ExitCode } from './exit-codes.ts';
 import { addGroupGuesses, addGuesses } from './guesses.ts';

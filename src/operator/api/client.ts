@@ -1,15 +1,14 @@
 /** The HTTP client for the daemon's Unix socket. Each request has a deadline, and each answer a size limit. */
 import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
-import { connect } from 'node:net';
-import { userInfo } from 'node:os';
 import { LONGEST_TIMER_MS } from '../../lib/clock.ts';
 import { isComposite } from '../../lib/equal.ts';
 import { HoldfastError, isProblemCode, messageOf } from '../../lib/error.ts';
 import { PLAIN_PATHS, routeOf } from './operations.ts';
 import type { Answer, AnswerOf, InputOf, OperationName, WatchedEvent } from './operator.ts';
 
-// An `import` would read every property of the module, and so load the whole of `fetch` for `http.WebSocket`.
+// An `import` would read every property of a module, and so load the whole of `fetch` for `http.WebSocket`.
 const { request } = process.getBuiltinModule('node:http');
+const { connect } = process.getBuiltinModule('node:net');
 
 export const DEFAULT_SOCKET = '/run/holdfast/holdfast.sock';
 
@@ -108,14 +107,18 @@ export class Client {
   }
 
   #send(options: SendOptions, body: string | null = null): ClientRequest {
-    const headers = {
-      ...options.headers,
-      'x-holdfast-operator': encodeURIComponent(this.#operator ?? operatorName()),
-      ...(this.#reason === '' ? {} : { 'x-holdfast-reason': encodeURIComponent(this.#reason) }),
-      ...(body === null ? {} : { 'content-type': 'application/json' }),
-    };
+    const headers = { ...options.headers, ...(body !== null && this.#orderHeaders()) };
     const createConnection = () => connect({ path: this.socketPath });
     return request({ ...options, headers, createConnection }).end(body ?? undefined);
+  }
+
+  /** A question has none, because it leaves nothing in the history, and the name of a user takes a lookup. */
+  #orderHeaders(): Readonly<Record<string, string>> {
+    return {
+      'content-type': 'application/json',
+      'x-holdfast-operator': encodeURIComponent(this.#operator ?? operatorName()),
+      ...(this.#reason !== '' && { 'x-holdfast-reason': encodeURIComponent(this.#reason) }),
+    };
   }
 
   #unreachable(error: unknown): HoldfastError {
@@ -186,7 +189,7 @@ function refusal(text: string): HoldfastError {
 /** For the history, beside the uid that the kernel knows. */
 export function operatorName(): string {
   try {
-    return process.env['SUDO_USER'] ?? userInfo().username;
+    return process.env['SUDO_USER'] ?? process.getBuiltinModule('node:os').userInfo().username;
   } catch {
     // A user without an entry in the password file has no name.
     return `uid ${process.getuid?.() ?? 'unknown'}`;

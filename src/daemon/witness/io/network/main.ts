@@ -5,7 +5,7 @@ import { parseArgs } from 'node:util';
 import { HoldfastError, messageOf, problem } from '../../../../lib/error.ts';
 import { shareMallocArenas } from '../../../../linux/host/malloc.ts';
 import { unmapUnusedCode } from '../../../../linux/host/unused-code.ts';
-import { WITNESS_OPTIONS } from './argv.ts';
+import { WITNESS_OPTIONS } from './options.ts';
 import { startWitness } from './server.ts';
 
 /** As `holdfast run` (cli/exit-codes.ts). */
