@@ -5,9 +5,9 @@
  *
  * Node refuses to run TypeScript below node_modules, so an installed package must be bundled. The bundler
  * (`config/package/bundle.ts`) defines `HOLDFAST_BUNDLED_VERSION`.
- *
- * It imports nothing at its top, because every command would pay for what only a restart needs.
  */
+import { existsSync, realpathSync, statSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 
 // Without a listener, Node answers this signal with a debugger that every local user can reach.
 process.on('SIGUSR1', () => {});
@@ -75,8 +75,6 @@ if (!bundled && import.meta.url.includes('/node_modules/')) {
     return { main: (options, overrides) => main(options, overrides, endSignal) };
   });
 } else {
-  const { existsSync, realpathSync } = await import('node:fs');
-  const { fileURLToPath } = await import('node:url');
   const node = fileURLToPath(new URL('../node_modules/node/bin/node', import.meta.url));
   // After a `git pull`, the project's own Node may be the one that is too old.
   if (existsSync(node) && realpathSync(node) !== process.execPath) await restartWith(node);
@@ -93,7 +91,7 @@ if (!bundled && import.meta.url.includes('/node_modules/')) {
  * the cache, so that lies in the checkout, and only the checkout's owner uses it. NODE_COMPILE_CACHE has precedence.
  */
 function keepCompiledCode() {
-  const { uid } = process.getBuiltinModule('node:fs').statSync(import.meta.filename);
+  const { uid } = statSync(import.meta.filename);
   if (uid !== process.geteuid()) return;
   const cache = `${import.meta.dirname}/../node_modules/.cache/holdfast-command`;
   process.getBuiltinModule('node:module').enableCompileCache(cache);
@@ -132,7 +130,6 @@ function firstEndSignal() {
  * @param {string[]} options
  */
 async function restartWith(node, ...options) {
-  const { fileURLToPath } = await import('node:url');
   const args = [...options, fileURLToPath(import.meta.url), ...process.argv.slice(2)];
   // `execve` keeps the pid and does not return. An older Node needs a child process.
   if (typeof process.execve === 'function') process.execve(node, [node, ...args], process.env);

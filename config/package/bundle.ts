@@ -39,8 +39,8 @@ const SMALL_PROGRAMS = {
  * only for Node's own modules, and are spared the start of the CommonJS loader.
  */
 const BANNER = [
-  'const require = (id) => process.getBuiltinModule(id) ??',
-  "  process.getBuiltinModule('node:module').createRequire(import.meta.url)(id);",
+  "import { createRequire as holdfastRequire } from 'node:module';",
+  'const require = (id) => process.getBuiltinModule?.(id) ?? holdfastRequire(import.meta.url)(id);',
   'const __filename = import.meta.filename, __dirname = import.meta.dirname;',
 ].join('\n');
 

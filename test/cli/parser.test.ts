@@ -32,12 +32,12 @@ it('no option of any command drops a value that it has been given', () => {
       }
     }
   }
-  expect(refused).toEqual(expect.arrayContaining(['holdfast --socket', 'prepare --file']));
+  expect(refused).toEqual(expect.arrayContaining(['holdfast --socket', 'import --output']));
 });
 
 it.each([
-  'disk prepare -f a --file=b',
-  'disk prepare -fa -fb',
+  'group import cib.xml -o a --output=b',
+  'group import cib.xml -oa -ob',
   '--because a stop web --because b',
   'history --limit 1 --limit 2',
 ])('`holdfast %s` is refused', (typed) => {
