@@ -3,9 +3,11 @@
  * and tied to the lease. Any other OCF agent runs as it is.
  */
 
+import { posix } from 'node:path';
 import { whyNeverTwice } from '../../config/optional.ts';
 import { assertDefined } from '../../lib/assert.ts';
 import { mapValues } from '../../lib/map.ts';
+import { isWithin } from '../../linux/mounts.ts';
 import { isLoopback } from '../../resources/values.ts';
 import { isFalse, type Primitive } from './cib.ts';
 import type { LegNodes, Mirrors } from './drbd.ts';
@@ -13,7 +15,7 @@ import { duration, millisOf } from './durations.ts';
 import type { Values } from './element.ts';
 import { translatePostgres } from './postgres.ts';
 import { isBlockMount, stackOf, volumeGroup } from './stack.ts';
-import { isDrbd, isReplicatedPostgres } from './unsupported.ts';
+import { isDrbd, isReplicatedPostgres, typeOf } from './unsupported.ts';
 import { Blank, nameFor, type WrittenResource } from './written.ts';
 
 export type Translation = {
@@ -33,6 +35,7 @@ export type Translation = {
 export type Surroundings = {
   /** The network device for addresses that name none. */
   readonly device: string | undefined;
+  readonly unit: readonly Primitive[];
   /** The primitives that become floating addresses. */
   readonly addresses: readonly Primitive[];
   readonly mirrors: Mirrors;
@@ -191,7 +194,7 @@ function ownType(type = '', primitive: Primitive, around: Surroundings): Transla
       const floating =
         around.addresses.find(({ top }) => top === primitive.top) ?? around.addresses[0];
       const {
-        nfs_shared_infodir: directory,
+        nfs_shared_infodir: directory = nfsStateIn(around.unit),
         nfs_ip: address = floating?.parameters['ip'],
         ...rest
       } = given;
@@ -207,6 +210,18 @@ function ownType(type = '', primitive: Primitive, around: Surroundings): Transla
     default:
       return null;
   }
+}
+
+/** Undefined if the group has no file system that could keep the state of its NFS server. */
+function nfsStateIn(unit: readonly Primitive[]): Blank | undefined {
+  const directoriesOf = (type: string) =>
+    unit.flatMap((each) => (typeOf(each) === type ? (each.parameters['directory'] ?? []) : []));
+  const exported = directoriesOf('exportfs');
+  const sample = directoriesOf('Filesystem')
+    .map((mount) => posix.join(mount, 'nfs-state'))
+    .find((state) => !exported.some((directory) => isWithin(state, directory)));
+  if (sample === undefined) return undefined;
+  return new Blank('a directory on a file system of this group, outside every export', sample);
 }
 
 /** Without a mask, Pacemaker's agent demands that the node has a route to the network. A host prefix then suffices. */

@@ -183,7 +183,13 @@ function translateUnit(
   const left = unit.filter(isLeft);
   const legNodes = legNodesOf(cib, locations, unit);
   const mirrors = new Mirrors(nameOf(unit), unit, legNodes);
-  const around = { device, addresses: left.filter(isFloatingAddress), mirrors, legNodes };
+  const around = {
+    device,
+    unit: left,
+    addresses: left.filter(isFloatingAddress),
+    mirrors,
+    legNodes,
+  };
   return left.map((primitive) => [primitive, translatePrimitive(primitive, around)]);
 }
 

@@ -108,6 +108,16 @@ describe('DRBD', () => {
     expect(errorsIn(withDisks(text))).toEqual([]);
   });
 
+  it('leaves a blank for the state of an NFS server that names no place for it', () => {
+    const { groups } = imported(
+      mount('a', '/dev/drbd0'),
+      ADDRESS,
+      'primitive server nfsserver',
+      'group shop a ip server',
+    );
+    expect(groups[0]?.resources.at(-1)).toMatchObject({ type: 'nfs-server', directory: null });
+  });
+
   it('says in the file that the data must be copied first', () => {
     const { text, migrations } = imported(
       drbd('r0'),
