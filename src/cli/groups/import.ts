@@ -11,7 +11,7 @@ import { type Imported, translate } from '../pacemaker/translate.ts';
 import type { Note } from '../pacemaker/unsupported.ts';
 import { counted } from '../render/faults.ts';
 import { renderTable } from '../render/table.ts';
-import { type Lines, type Terminal, wrapped } from '../render/terminal.ts';
+import { harmless, type Lines, type Terminal, wrapped } from '../render/terminal.ts';
 
 type ImportOptions = {
   readonly output: string;
@@ -50,12 +50,9 @@ function renderList(
   { translated, listed, notes, migrations, blanks, wanted }: Imported,
   file: string,
 ): Lines {
-  const rows = translated.map(({ id, agent, type, groups }) => [
-    id,
-    agent,
-    type,
-    groups.join(', '),
-  ]);
+  const rows = translated.map(({ id, agent, type, groups }) =>
+    [id, agent, type, groups.join(', ')].map(harmless),
+  );
   const resources = counted(translated.length + listed.length, 'resource');
   return [
     ...renderTable(terminal, ['TRANSLATED', 'AGENT', 'TYPE', 'GROUP'], rows),
@@ -84,7 +81,7 @@ function renderList(
 /** Notes with the same advice share one paragraph. */
 function renderNotes({ width }: Terminal, title: string, notes: readonly Note[]): Lines {
   const indented = (indent: string, text: string) =>
-    wrapped(text, width - indent.length).map((line) => indent + line);
+    wrapped(harmless(text), width - indent.length).map((line) => indent + line);
   const paragraphs = [...Map.groupBy(notes, ({ advice }) => advice)].flatMap(([advice, all]) => [
     ...indented('  ', all.map(({ id }) => id).join(', ')),
     ...indented('    ', advice),

@@ -6,7 +6,15 @@
  */
 import { RE2JS } from 're2js';
 import { parseCrmShell } from './crm-shell.ts';
-import { below, descendants, type Element, idOf, parseXml, type Values } from './element.ts';
+import {
+  below,
+  descendants,
+  type Element,
+  idOf,
+  parseXml,
+  unreadable,
+  type Values,
+} from './element.ts';
 
 export type CibNode = {
   readonly name: string;
@@ -42,6 +50,8 @@ export type Cib = {
 
 /** `text` is XML, or the language of the crm shell. @throws {HoldfastError} IMPORT_UNREADABLE */
 export function readCib(text: string): Cib {
+  // UTF-16 without a byte order mark can pass as UTF-8.
+  if (text.includes('\0')) throw unreadable('it has zero bytes, as UTF-16 does; save it as UTF-8');
   const start = text.trimStart();
   const configuration = resolve(start.startsWith('<') ? parseXml(start) : parseCrmShell(text));
   const nodes = below(configuration, 'nodes', 'node')

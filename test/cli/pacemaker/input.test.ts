@@ -61,6 +61,10 @@ it.each(['\r\n', '\r', ' \n'])('the line end %j gives the same result', (end) =>
   expect(translate(crm.replaceAll('\n', end))).toEqual(translate(crm));
 });
 
+it('UTF-16 without a byte order mark is refused with that cause', () => {
+  expect(() => translate(Buffer.from('node alpha', 'utf16le').toString())).toThrow(/UTF-16/);
+});
+
 it('a mistake in a statement is refused with its line', () => {
   expect(() => imported('primitive p Dummy \\\n params a="b')).toThrow(/line 3: a quote/);
 });
