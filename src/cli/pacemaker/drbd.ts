@@ -57,19 +57,26 @@ export class Mirrors {
   /** The mirror that replaces the device. Beside DRBD, a label or an unknown map is taken to lie on it. */
   forDevice(device: string): WrittenResource | null {
     const volume = drbdVolumeOf(device);
-    if (volume !== null) return this.#mirror(volume.name, device);
+    if (volume !== null)
+      return this.#mirror(
+        volume.name,
+        volume.resource ? device : `${device}${this.#ofResources()}`,
+      );
     if (this.#drbds.length === 0 || PLAIN_DISK.test(device)) return null;
     const logical = logicalVolumeOf(device);
     if (logical !== null) return this.forVolumeGroup(logical.group);
     const name = device.split(/[/= ]/).at(-1) || 'data';
-    return this.#mirror(name, `the DRBD device that ${device} is assumed to lie on`);
+    return this.#mirror(
+      name,
+      `the device${this.#ofResources()} that ${device} is assumed to lie on`,
+    );
   }
 
   forVolumeGroup(group: string): WrittenResource | null {
     if (this.#drbds.length === 0) return null;
     return this.#mirror(
       group,
-      `the DRBD device that the volume group ${group} is assumed to lie on`,
+      `the device${this.#ofResources()} that the volume group ${group} is assumed to lie on`,
     );
   }
 
@@ -102,6 +109,11 @@ export class Mirrors {
     const dealt = mirrorsOf(undefined)[others.indexOf(drbd)];
     const mirror = dealt ?? this.#mirror(resource, `the DRBD resource ${resource}`);
     return { mirrors: [mirror], isUsed: dealt !== undefined };
+  }
+
+  #ofResources(): string {
+    const names = this.#drbds.map(resourceOf).join(' or ');
+    return names && ` of the DRBD resource ${names}`;
   }
 
   #findUses(): readonly MirrorUse[] {

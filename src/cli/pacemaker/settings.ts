@@ -54,13 +54,11 @@ function leftOut(primitive: Primitive): readonly string[] {
 
 /** An operation without any time is named too, unless every resource has it. */
 function timesOf(operations: Primitive['operations']): readonly string[] {
-  return operations
-    .filter((op) => !isFalse(op['enabled']))
-    .flatMap((op) => {
-      const keys = ['interval', 'timeout'].filter((key) => readMillis(op[key] ?? '0') !== 0);
-      if (keys.length > 0) return keys.map((key) => `op ${op['name']} ${key}`);
-      return /^(start|stop|monitor)$/.test(op['name'] ?? '') ? [] : [`op ${op['name']}`];
-    });
+  return operations.flatMap((op) => {
+    const keys = ['interval', 'timeout'].filter((key) => readMillis(op[key] ?? '0') !== 0);
+    if (keys.length > 0) return keys.map((key) => `op ${op['name']} ${key}`);
+    return /^(start|stop|monitor)$/.test(op['name'] ?? '') ? [] : [`op ${op['name']}`];
+  });
 }
 
 /** The durations that the file should carry, each with its name. */

@@ -52,7 +52,11 @@ const MIGRATIONS = [
   ['replicated', WAY_FROM_POSTGRES],
 ] as const;
 
-/** `device` is the network device for addresses that name none. @throws {HoldfastError} IMPORT_UNREADABLE, or the code of a limit */
+/**
+ * `device` is the network device for addresses that name none.
+ *
+ * @throws {HoldfastError} IMPORT_UNREADABLE, or the code of a limit
+ */
 export function translate(text: string, device?: string): Imported {
   const cib = readCib(text);
   const { draft, wanted, refused, translations, units } = acceptedDraft(cib, device);
