@@ -21,7 +21,7 @@ it('no option of any command drops a value that it has been given', () => {
   for (const command of treeOf(quietProgram())) {
     for (const option of command.options.filter(({ required }) => required)) {
       const value = option.argChoices?.[0] ?? (option.flags.includes('duration') ? '1s' : '1');
-      const give = () => command.emit(`option:${option.name()}`, value);
+      const give = () => command.parseOptions([`${option.long}=${value}`]);
       give();
       if (Array.isArray(command.getOptionValue(option.attributeName()))) {
         give();
