@@ -17,7 +17,7 @@ import { below, descendants, type Element, idOf, type Values } from './element.t
 
 /** The dependents run beside the providers, away from them, or after them. Both lists are in the order of the file. */
 export type Link = {
-  /** Only the first three become rules of the file. `unpromoted`: the dependents run beside a secondary or a standby. */
+  /** Only the first three become rules of the file. `unpromoted`: the dependents run beside a standby. */
   readonly kind: 'together' | 'apart' | 'order' | 'loose-colocation' | 'loose-order' | 'unpromoted';
   readonly dependents: readonly Primitive[];
   readonly providers: readonly Primitive[];

@@ -32,7 +32,7 @@ export type DraftInput = {
   readonly fenceDevices: readonly Primitive[];
 };
 
-/** A `fence_scsi` or `fence_mpath`, the disks of it that no resource yields, and whether only one group can use them. */
+/** A fence by reservations, its disks that no resource yields, and whether only one group can use them. */
 type DiskFence = {
   readonly id: string;
   readonly left: readonly WrittenResource[];

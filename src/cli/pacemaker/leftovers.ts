@@ -21,7 +21,8 @@ const SET = 'score <nvpair> <attributes>';
 const UNDERSTOOD = new Map(
   Object.entries({
     configuration:
-      '<crm_config> <nodes> <resources> <constraints> <rsc_defaults> <op_defaults> <tags> <fencing-topology> <alerts> <acls>',
+      '<crm_config> <nodes> <resources> <constraints> <rsc_defaults> <op_defaults> ' +
+      '<tags> <fencing-topology> <alerts> <acls>',
     crm_config: '<cluster_property_set>',
     nodes: '<node>',
     node: 'uname type=member type=normal <instance_attributes> <utilization>',

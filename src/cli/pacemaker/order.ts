@@ -44,8 +44,8 @@ export function ordered(
 }
 
 /**
- * Two of Holdfast's types prescribe the place of the addresses, whatever Pacemaker's order was. A `postgresql` listens on
- * them, so they come first. An NFS client must find its export as soon as the address answers, so they come last.
+ * Two of Holdfast's types prescribe the place of the addresses, whatever Pacemaker's order was. A `postgresql` listens
+ * on them, so they come first. An NFS client must find its export as soon as the address answers, so they come last.
  */
 export function withAddressesInPlace(
   resources: readonly WrittenResource[],

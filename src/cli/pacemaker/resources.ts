@@ -128,7 +128,8 @@ function replicatedType(primitive: Primitive, around: Surroundings): Translation
   const last = assertDefined(mirrors.at(-1), 'a mirror');
   const remark = isUsed
     ? undefined
-    : `No resource names its device. Point the programs that use it at ${around.mirrors.pathOf(last)}, and add a mirror for each further volume.`;
+    : `No resource names its device. Point the programs that use it at ${around.mirrors.pathOf(last)}, ` +
+      `and add a mirror for each further volume.`;
   return { ...translation(last, rest, mirrors.slice(0, -1)), remark };
 }
 

@@ -163,7 +163,9 @@ function refusedAtOnce(cib: Cib, units: readonly Unit[]): Map<Primitive, string>
   const refused = new Map<Primitive, string>();
   for (const unit of units) {
     if (unit.length * LEAST_RESOURCE_BYTES <= LIMITS.definitionBytes.most) continue;
-    const advice = `Its group would have ${unit.length} resources, but ${limitText(LIMITS.definitionBytes)}. Split that group.`;
+    const advice =
+      `Its group would have ${unit.length} resources, ` +
+      `but ${limitText(LIMITS.definitionBytes)}. Split that group.`;
     for (const primitive of unit) refused.set(primitive, advice);
   }
   for (const primitive of cib.primitives) {

@@ -51,7 +51,7 @@ export function formUnits({ cib, services, links, locations }: Input): Units {
   for (const { user, storage } of uses) {
     if (!isSingle(user) || !isSingle(storage) || !partition.mayJoin(user, storage)) continue;
     partition.join(user, storage);
-    const advice = `It seems to use ${storage.id}, so it is in the same group, although no mandatory colocation says so.`;
+    const advice = `It seems to use ${storage.id}, so it is in the same group without a mandatory colocation.`;
     notes.push({ id: user.id, advice });
   }
   return { all: partition.units(), uses, notes };

@@ -42,7 +42,7 @@ describe('a shop with a database and a web server', () => {
   });
 
   test('is refused until every blank is filled', () => {
-    const values = ['eth0', 'naa.6001405000000001'];
+    const values = ['eth0', 'naa.5001405000000001'];
     const filled = shop.text.replace(
       /(\w+): +# fill in.*/g,
       (_, key) => `${key}: ${values[Number(key === 'identity')]}`,
@@ -114,11 +114,11 @@ describe('the command refuses', () => {
 
 test('two partitions share their disk, whose identity comes from its link', () => {
   const mount = (part: number) =>
-    `primitive fs${part} Filesystem params device=/dev/disk/by-id/wwn-0x6001405000000001-part${part} ` +
+    `primitive fs${part} Filesystem params device=/dev/disk/by-id/wwn-0x5001405000000001-part${part} ` +
     `directory=/srv/${part} fstype=ext4`;
   const { groups, blanks } = cluster(mount(1), mount(2), 'group g fs1 fs2');
   expect(groups[0].resources).toMatchObject([
-    { type: 'disk', identity: 'naa.6001405000000001' },
+    { type: 'disk', identity: 'naa.5001405000000001' },
     ...[1, 2].flatMap((number) => [{ type: 'partition', number }, { name: `fs${number}` }]),
   ]);
   expect(blanks).toBe(0);
@@ -241,13 +241,13 @@ test('groups within groups are refused, however deep they lie', () => {
 
 describe('no fence and no order is lost', () => {
   const pool = (name: string) => `primitive ${name} ZFS params pool=${name}`;
-  const devices = 'devices="/dev/mapper/36001405000000001,/dev/mapper/36001405000000002"';
+  const devices = 'devices="/dev/mapper/35001405000000001,/dev/mapper/35001405000000002"';
   const fence = (parameters: string) => `primitive fence stonith:fence_scsi params ${parameters}`;
 
   test('the disks of fence_scsi fence the only group', () => {
     expect(cluster(pool('tank'), fence(devices)).wanted.groups[0]?.resources).toMatchObject([
-      { type: 'disk', parameters: { identity: 'naa.6001405000000001' } },
-      { type: 'disk', parameters: { identity: 'naa.6001405000000002' } },
+      { type: 'disk', parameters: { identity: 'naa.5001405000000001' } },
+      { type: 'disk', parameters: { identity: 'naa.5001405000000002' } },
       { name: 'tank', needs: { length: 2 } },
     ]);
   });

@@ -185,7 +185,11 @@ describe('DRBD', () => {
 describe('a promotable PostgreSQL', () => {
   const paf = (parameters: string) =>
     `primitive pg pgsqlms params ${parameters}\nclone db pg meta promotable=true`;
-  const BESIDE = `${ADDRESS}\ncolocation c inf: ip db:Promoted\norder o Mandatory: db:promote ip:start symmetrical=false`;
+  const BESIDE = [
+    ADDRESS,
+    'colocation c inf: ip db:Promoted',
+    'order o Mandatory: db:promote ip:start symmetrical=false',
+  ].join('\n');
 
   it('of PAF keeps its directory, port, user and program, and gets its address first', () => {
     const { groups, text, migrations } = imported(
