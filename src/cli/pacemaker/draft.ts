@@ -205,7 +205,9 @@ export class Draft {
     return this.#layout.units.flatMap((unit) =>
       [...(this.#layout.lacking.get(unit) ?? [])].map(({ id }) => ({
         id: nameOf(unit),
-        advice: `It seems to use the data of ${id}, which cannot be in its group. Fill in the blank for it, or delete that.`,
+        advice:
+          `It seems to use the data of ${id}, which cannot be in its group. ` +
+          `Fill in the blank for it, or delete that.`,
       })),
     );
   }
@@ -225,7 +227,9 @@ export class Draft {
           )
           .map((other) => ({
             id: nameOf(unit),
-            advice: `It starts after ${nameOf(other)}, but may run on another node. If it uses the files of that group, move it there.`,
+            advice:
+              `It starts after ${nameOf(other)}, but may run on another node. ` +
+              `If it uses the files of that group, move it there.`,
           })),
       );
   }

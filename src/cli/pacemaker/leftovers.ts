@@ -61,8 +61,17 @@ const UNDERSTOOD = new Map(
 );
 
 /** The file carries these, or `clusterNotes` has advice for them. */
-const PROPERTIES =
-  /^(symmetric-cluster|placement-strategy|(stonith|fencing)-(enabled|action)|no-quorum-policy|maintenance-mode|stop-all-resources)$/;
+const PROPERTIES = new Set([
+  'symmetric-cluster',
+  'placement-strategy',
+  'stonith-enabled',
+  'stonith-action',
+  'fencing-enabled',
+  'fencing-action',
+  'no-quorum-policy',
+  'maintenance-mode',
+  'stop-all-resources',
+]);
 
 /** A note names the nearest of these around what it leaves out. */
 const OWNERS =
@@ -157,7 +166,7 @@ class Sweep {
         if (value === undefined || name === '') return false;
         if (parent.tag === 'utilization')
           return countsUtilization(this.#cib) && Number.isFinite(Number(value));
-        if (owner.tag === 'crm_config') return PROPERTIES.test(name);
+        if (owner.tag === 'crm_config') return PROPERTIES.has(name);
         if (owner.tag.endsWith('_defaults')) return this.#kept.length > 0;
         return owner.tag !== 'node' || name === 'standby' || this.#mentioned.has(name);
       default:
