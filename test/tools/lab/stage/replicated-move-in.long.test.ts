@@ -59,6 +59,32 @@ it('a pair of Patroni moves in with its data, and leaves no slot behind', async 
   await expectOnBothLegs(stage, '42');
 });
 
+it("a primary moves in with the group that the import writes for Pacemaker's clone", async () => {
+  const stage = await openStage();
+  const crm = `node node1
+    node node2
+    primitive pg pgsqlms params pgdata=/srv/pg/data bindir=/usr/lib/postgresql/15/bin
+    primitive ip IPaddr2 params ip=10.99.3.100 cidr_netmask=24
+    clone db pg meta promotable=true
+    colocation beside inf: ip db:Promoted
+    order behind Mandatory: db:promote ip:start`;
+  const asPostgres = (command: string) =>
+    `su postgres -c 'PATH=/usr/lib/postgresql/15/bin:$PATH ${command}'`;
+  for (const id of [1, 2]) await stage.ok(id, 'install -d -m 700 -o postgres -g postgres /srv/pg');
+  await stage.ok(
+    2,
+    `cd /; set -e; ${asPostgres('initdb /srv/pg/data')}
+    echo 'host all all samenet scram-sha-256' >> /srv/pg/data/pg_hba.conf
+    echo "${ORDERS}" | ${asPostgres('postgres --single -D /srv/pg/data postgres')}`,
+  );
+  await stage.ok(
+    1,
+    inShare(`echo '${crm}' | holdfast group import - && holdfast apply -f groups.yaml`),
+  );
+  await stage.ok(2, 'holdfast mirror create db');
+  await expectOnBothLegs(stage, '42');
+});
+
 it('a database leaves its shared disk and returns, and never serves the copy that is outdated', async () => {
   const stage = await openStage({ lunSizeMb: 600 });
   const onDisk = {
