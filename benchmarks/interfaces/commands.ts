@@ -1,4 +1,4 @@
-/** What a command costs. Its turns alternate with those of `node -e 0`, so a host that changes its speed affects both. */
+/** What a command costs. It takes turns with `node -e 0`, so a host that changes its speed affects both. */
 import { spawnSync } from 'node:child_process';
 import { quantile } from '../quantile.ts';
 

@@ -1,4 +1,4 @@
-/** What a dashboard costs while it is open in Chromium and nothing changes. A relay between the two counts the bytes. */
+/** What a dashboard costs while it is open in Chromium and nothing changes. A relay counts the bytes. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';

@@ -1,4 +1,4 @@
-/** What requests on the socket cost the daemon, and how many it answers. Each request has its own connection, as with curl. */
+/** What requests on the socket cost the daemon, and how many it answers. Each has its own connection, as with curl. */
 import { readFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { buffer } from 'node:stream/consumers';

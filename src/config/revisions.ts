@@ -6,7 +6,10 @@ import { listAt, textAt } from './shape.ts';
  * Undefined: the files have none. `listed` comes from their key `revisions`. It counts only for the names that no
  * file defines, so that removing the `revision` of a group is enough to overwrite that group.
  */
-export function revisionsIn(files: readonly unknown[], listed: Revisions | undefined): Revisions | undefined {
+export function revisionsIn(
+  files: readonly unknown[],
+  listed: Revisions | undefined,
+): Revisions | undefined {
   const revisions = new Map(Object.entries(listed ?? {}));
   const entries = files.flatMap((file) => [...listAt(file, 'groups'), ...listAt(file, 'volumes')]);
   for (const entry of entries) {

@@ -287,7 +287,9 @@ it('apply and disk prepare lead to `mirror create`, until the mirror exists', as
     { type: 'filesystem', directory: '/srv/shop' },
   ];
   writeFileSync(file, JSON.stringify({ groups: [{ name: 'shop', resources }] }));
-  await expect(prepareDisks(context, 'shop', { file: [file] })).rejects.toThrow('mirror create shop');
+  await expect(prepareDisks(context, 'shop', { file: [file] })).rejects.toThrow(
+    'mirror create shop',
+  );
   await apply(context, { file: [file], wait: true, timeout: 1_000 });
   expect(printed.at(-1)).toBe('shop waits for its mirror; next: holdfast mirror create shop');
   await stage.pair();

@@ -55,10 +55,9 @@ describe('an open dashboard', () => {
   /** Waits until the page has asked this often, and returns all that it has asked for. */
   async function askedIn(looks: number): Promise<ReadonlySet<string>> {
     paths.length = 0;
-    await until(
-      () => paths.filter((path) => path === '/v1/status/digest').length >= looks,
-      { limitMs: LIMIT_MS },
-    );
+    await until(() => paths.filter((path) => path === '/v1/status/digest').length >= looks, {
+      limitMs: LIMIT_MS,
+    });
     return new Set(paths);
   }
 
