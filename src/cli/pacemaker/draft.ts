@@ -261,7 +261,7 @@ const hasPowerFence = ({ resources }: WrittenGroup) => resources[0]?.type === PO
 const isFencing = ({ type }: WrittenResource) =>
   type !== POWER && classOf({ type: String(type) }) === 'disk';
 
-/** Stands for a resource that the group needs but cannot have, so that no application starts without its data. */
+/** Stands for a resource that the group needs but cannot have, so that nothing starts without its data. */
 function blankFor({ id, agent }: Primitive): WrittenResource {
   return {
     name: nameFor(id),
