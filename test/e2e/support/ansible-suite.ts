@@ -203,7 +203,7 @@ export function testTheRole(program: string): void {
     const before = [filesOf(), application()];
     writeFileSync(site.path('restarts'), '');
     expectFailure(play({ watchdog: '{device: /dev/null}' }), 'runs with the old ones again');
-    expect(site.read('restarts')).toMatch(/^(node\d) ends\n\1 ends\n\1 is back\n$/);
+    expect(site.read('restarts')).toMatch(/^(node\d) ends\n\1 is back\n$/);
     expect([filesOf(), application()]).toEqual(before);
   });
 

@@ -15,7 +15,10 @@ start() {
   HOLDFAST_SELF_FENCE=exit "${process.execPath}" "${HOLDFAST}" run --config "$file" </dev/null >>"$PLACE/log" 2>&1 &
   echo $! >"$PLACE/pid"
 }
-ready() { until holdfast members --current >/dev/null 2>&1; do runs || return 1; done; }
+ready() {
+  until holdfast members --current >/dev/null 2>&1; do runs || return 1; done
+  echo "\${PLACE##*/} is back" >>"$PLACE/../restarts"
+}
 case "$1" in
   show)
     echo "ExecStart={ path=holdfast ; argv[]=holdfast run --config $file ; }"
@@ -30,7 +33,7 @@ case "$1" in
     echo "\${PLACE##*/} ends" >>"$PLACE/../restarts"
     if runs; then kill -USR2 "$(cat "$PLACE/pid")"; fi
     while runs; do sleep 0.1; done
-    start; ready && echo "\${PLACE##*/} is back" >>"$PLACE/../restarts" ;;
+    start; ready ;;
 esac
 `;
 
