@@ -199,12 +199,13 @@ export function testTheRole(program: string): void {
     }
   });
 
-  test('a node that does not start returns to its old file, and the next node is left alone', () => {
-    const before = [filesOf(), application()];
+  test('a node that does not start returns to its old file, and the next node is left alone', async () => {
+    const before = filesOf();
     writeFileSync(site.path('restarts'), '');
     expectFailure(play({ watchdog: '{device: /dev/null}' }), 'runs with the old ones again');
     expect(site.read('restarts')).toMatch(/^(node\d) ends\n\1 is back\n$/);
-    expect([filesOf(), application()]).toEqual(before);
+    expect(filesOf()).toEqual(before);
+    await wait('the application runs', () => application().length === 1);
   });
 
   test('the next run makes the restart that an interrupted one has left undone', () => {

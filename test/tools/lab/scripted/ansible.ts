@@ -153,6 +153,6 @@ async function changeSettings({ lab, report, installer, playbook, variables }: S
   const broken = { ...settings, holdfast_watchdog: { ...settings.holdfast_watchdog, device } };
   const { output } = await playbook.run(broken, { fails: true });
   report.check('a daemon that fails gets its old file', output.includes('the old ones again'));
-  report.check('the database has survived that too', (await database()) === before);
+  await installer.served();
   return settings;
 }
