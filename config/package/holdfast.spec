@@ -31,7 +31,7 @@ if [ -d /run/systemd/system ]; then
   if [ "$1" = 1 ]; then
     systemctl start holdfast.service || true
   else
-    systemctl try-restart holdfast.service || true
+    sh /usr/lib/holdfast/restart-daemon.sh systemctl try-restart holdfast.service || true
     systemctl try-restart holdfast-dashboard.service || true
   fi
 fi

@@ -65,6 +65,7 @@ export async function layOut(
   write(at(PROGRAMS, 'holdfast'), launcher('holdfast', { cache: COMPILE_CACHE }));
   write(at(PROGRAMS, 'guardian'), launcher('guardian'));
   copy('config/udev/path-gate', at(PROGRAMS, 'path-gate'));
+  copy('config/package/restart-daemon.sh', at(LIBRARY, 'restart-daemon.sh'));
   copy('config/package/unlock-mount-points.sh', at(LIBRARY, 'unlock-mount-points.sh'));
   for (const name of MOVED.programs) link(at(MOVED.from, name), at(PROGRAMS, name));
   link(at('usr/bin/holdfast'), at(PROGRAMS, 'holdfast'));

@@ -4,18 +4,22 @@ import { type CommandContext, printResult, problemOf } from './command.ts';
 import { EXIT, type ExitCode, startExitCodeOf } from './exit-codes.ts';
 import { counted, renderError, renderFaults } from './render/faults.ts';
 
-/** Prints the faults of a node's file, or of a file for `holdfast apply`. */
+/**
+ * Prints the faults of a node's file, or of a file for `holdfast apply`. With `upgrade`, it only throws what would keep
+ * the daemon from starting, which tolerates some faults on a node that has run.
+ */
 export async function checkFile(
   context: CommandContext,
   file: string,
-  { node }: { readonly node?: string },
+  { node, upgrade }: { readonly node?: string; readonly upgrade?: true },
 ): Promise<ExitCode> {
-  const { checkNodeFile, hasGroupsOnly } = await import('../config/load.ts');
+  const { checkNodeFile, hasGroupsOnly, loadConfig } = await import('../config/load.ts');
   const { checkGroups } = await import('../config/groups-file.ts');
   const { readSource } = await import('../config/source.ts');
-  const source = await readSource(file);
   const { overridesOf } = await import('../config/environment.ts');
   const overrides = overridesOf(process.env, { node, anyNode: true });
+  if (upgrade) return await loadConfig(file, overrides).then(() => EXIT.ok);
+  const source = await readSource(file);
   const { config, wanted, faults } = hasGroupsOnly(source.value)
     ? { config: null, ...checkGroups(source, null) }
     : { wanted: null, ...checkNodeFile(source, overrides) };

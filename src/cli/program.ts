@@ -517,6 +517,8 @@ function addDebug(debug: Command, act: Act): void {
 function addConfig(config: Command, act: Act): void {
   command(config, 'check <file>', "check a node's configuration file, or a file of groups")
     .option('--node <name>', 'check the file for this member')
+    // For the packages' scripts.
+    .addOption(new Option('--upgrade').hideHelp())
     .action(act(local, 'checkFile'));
   command(config, 'schema', 'print the JSON Schema of the file, for editors').action(
     act(local, 'printSchema'),

@@ -109,10 +109,10 @@ export type ResourceFailure = z.infer<typeof resourceFailureSchema>;
 export const resourceVerbSchema = z.enum(['restart', 'reload']);
 export type ResourceVerb = z.infer<typeof resourceVerbSchema>;
 
-/** `apply` compares the expected epoch, so a command that was planned on an old state is harmless. */
 /** The group's `pendingCount`. Missing: any. */
 const expectedPending = counter.optional();
 
+/** `apply` compares the expected epoch, so a command that was planned on an old state is harmless. */
 const guard = { group: name, expectedEpoch: epoch };
 
 function kind<K extends string, S extends z.ZodRawShape>(word: K, shape: S) {
