@@ -39,8 +39,9 @@ const DAEMON_OPTIONS = [
   // Otherwise a full collection takes two CPUs from the applications.
   '--v8-pool-size=1',
   '--single-threaded-gc',
-  // A small young generation keeps the pauses of the garbage collector short.
-  '--max-semi-space-size=4',
+  // A small young generation keeps the pauses of the garbage collector short. With half this size, the timers of
+  // many monitors outlive two collections, which costs an idle daemon a sixth of its CPU time.
+  '--max-semi-space-size=8',
   // By default the heap grows to four times its live objects. With many groups, that is hundreds of MB of garbage.
   '--heap-growing-percent=50',
   ...EAGER,

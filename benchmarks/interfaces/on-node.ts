@@ -25,17 +25,18 @@ async function measure(task: Task) {
   const { program, daemon, group, file, runs, seconds } = task;
   const command = (argv: string, times = runs, statuses = [0]) =>
     commandCost([process.execPath, program, ...argv.split(' ')], times, statuses);
-  const request = (path: string, turns = 2) => requestCost(daemon, path, turns);
+  const request = (path: string, turns = runs) => requestCost(daemon, path, turns);
   // The figures of the ratios get more runs.
   return {
+    // This comes first, so that V8 has optimised the code of the status for all requests.
+    flood: await flood('/v1/status', CLIENTS, seconds * 1_000),
     requests: {
-      members: await request('/v1/members', 2 * runs),
-      why: await request(`/v1/groups/${group}/why`, 2 * runs),
+      members: await request('/v1/members', 3 * runs),
+      why: await request(`/v1/groups/${group}/why`, 3 * runs),
       status: await request('/v1/status'),
       history: await request('/v1/history'),
       metrics: await request('/metrics'),
     },
-    flood: await flood('/v1/status', CLIENTS, seconds * 500),
     commands: {
       '--help': command('--help'),
       members: command('members', 5 * runs),

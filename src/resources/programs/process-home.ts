@@ -34,7 +34,7 @@ import type { stepsSchema } from './steps/manifest.ts';
 
 /** The share of the start timeout that the lookup of a user may take. */
 const LOOKUP_SHARE = 0.9;
-const LOOK_AT_LOG_EVERY_MS: Millis = 5_000;
+const LOOK_AT_LOG_EVERY_MS: Millis = 10_000;
 
 /** The guardian would quote a stop command in the daemon's log, and must not wait for a log file. */
 const SILENTLY = ['/bin/sh', '-c', 'exec "$@" >/dev/null 2>&1', 'sh'];
