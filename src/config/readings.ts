@@ -42,8 +42,10 @@ function otherReading(source: Source, path: Path, value: unknown, issue: Issue):
   const expected = issue.code === 'invalid_type' ? issue.expected : issue.code;
   // A parser of our own does not say which type it wants.
   const isOwnParser = issue.code === 'custom' && issue.params?.['problem'] === undefined;
-  // `~` and `null` are no name and no path. An empty value was probably forgotten.
-  if (value === null) return (expected === 'string' && source.spellingAt(path)) || undefined;
+  // After a key, `~` and `null` mean "no value". In a list, such as a command, they can only be text.
+  const isInList = typeof path.at(-1) === 'number';
+  if (value === null)
+    return (isInList && expected === 'string' && source.spellingAt(path)) || undefined;
   if (typeof value === 'number' || typeof value === 'boolean')
     return expected === 'string' || isOwnParser ? String(value) : undefined;
   const meaning = typeof value === 'string' ? meaningOf(value) : null;

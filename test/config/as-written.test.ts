@@ -34,7 +34,7 @@ function parametersOf(text: string) {
 describe('where a text is wanted', () => {
   it.each([
     ...'0027 0123 1.10 15.0 +49301234 1e3 -0 .5 .inf .NaN 0o17 1_000 12:30 2024-01-02'.split(' '),
-    ...'5432 1.5 true True FALSE no ~ null NULL 12345678901234567890 0x6001405abcdef012'.split(' '),
+    ...'5432 1.5 true True FALSE no 12345678901234567890 0x6001405abcdef012'.split(' '),
   ])('%s stays as it is', (value) => {
     const application = `{ type: application, command: [app, ${value}], environment: { V: ${value} },
           readiness: { command: [probe, ${value}] } }`;
@@ -62,6 +62,20 @@ describe('where a text is wanted', () => {
   it('a forgotten value is refused, and null is no name', () => {
     expect(told(file('{ type: application, command: [a], environment: { V: } }'))).toHaveLength(1);
     expect(told(file('{ type: application, command: [a], user: null }'))).toHaveLength(1);
+  });
+
+  it.each(['~', 'null', 'NULL'])('%s is text in a list, and refused after a key', (value) => {
+    const application = `{ type: application, command: [app, ${value}] }`;
+    expect(parametersOf(file(application))).toMatchObject({ command: ['app', value] });
+    for (const resource of [
+      `{ type: application, command: [a], environment: { V: ${value} } }`,
+      `{ type: filesystem, directory: /srv, options: ${value} }`,
+    ])
+      expect(check(file(resource)).wanted).toBeNull();
+  });
+
+  it.each(['~', 'null', 'true', '7', '[a]'])('a resource of the type %s is not dropped', (type) => {
+    expect(check(file(`{ name: data, type: ${type}, directory: /srv }`)).wanted).toBeNull();
   });
 
   it('any text survives `show` and `apply`', async () => {
