@@ -3,9 +3,16 @@
  * writers go by that text, and a changed parameter would restart the group.
  */
 import type { ResourceDefinition } from '../cluster/definition.ts';
+import type { GroupState } from '../cluster/state.ts';
 import { isSameIdentity, usualIdentity } from '../lib/identity-spelling.ts';
 
-/** `committed` has the present resources of the same group or volume. A new identity gets the usual spelling. */
+/** The disks that an owner of the group has used. A spelling that has no records may be the mistake to correct. */
+export function usedDisksOf(group: GroupState | null): readonly ResourceDefinition[] {
+  const used = group?.diskWriters.map(({ parameters }) => parameters.identity) ?? [];
+  return group?.definition.resources.filter((disk) => used.includes(identityIn(disk) ?? '')) ?? [];
+}
+
+/** `committed` has the present disks of the same group or volume. A new identity gets the usual spelling. */
 export function withKeptIdentity(
   wanted: ResourceDefinition,
   committed: readonly ResourceDefinition[],

@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
+import type { GroupState } from '../../src/cluster/state.ts';
 import { isSameWitness, usualWitness } from '../../src/cluster/witness-address.ts';
 import { checkGroupsFile } from '../../src/config/groups-file.ts';
-import { withKeptIdentity } from '../../src/config/kept-identity.ts';
+import { usedDisksOf, withKeptIdentity } from '../../src/config/kept-identity.ts';
 import { answersTo } from '../../src/lib/disk-identity.ts';
 import { usualIdentity } from '../../src/lib/identity-spelling.ts';
 import { diskParameters } from '../../src/resources/storage/disk/parameters.ts';
@@ -70,6 +71,17 @@ it('an identity in the log keeps its spelling, for the agent and in an edit', ()
   expect(diskParameters(disk('Name of a LUN')).ok).toBe(true);
   expect(withKeptIdentity(disk(`naa.${LONG}`), [stored])).toEqual(stored);
   expect(withKeptIdentity(disk(`3${SHORT}`), [stored])).toEqual(disk(`naa.${SHORT}`));
+});
+
+it('a spelling is kept only if an owner has used it, so that an edit can correct a wrong one', () => {
+  const stored = disk(`3${LONG}`);
+  const usedAs = (identity: string) =>
+    usedDisksOf({
+      definition: { resources: [stored] },
+      diskWriters: [{ parameters: { identity } }],
+    } as unknown as GroupState);
+  expect(usedAs(`3${LONG}`)).toEqual([stored]);
+  expect(usedAs(`naa.${LONG}`)).toEqual([]);
 });
 
 it('a witness takes the same spellings, and a link stays a link', () => {

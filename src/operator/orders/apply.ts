@@ -11,7 +11,7 @@ import {
   withGuard,
 } from '../../cluster/wanted/revisions.ts';
 import { type Change, changesFor } from '../../cluster/wanted/wanted.ts';
-import { withKeptIdentity } from '../../config/kept-identity.ts';
+import { usedDisksOf, withKeptIdentity } from '../../config/kept-identity.ts';
 import { withKeptSyncOption } from '../../config/kept-sync.ts';
 import { shownEntry, shownFile, shownNames } from '../../config/shown.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
@@ -52,11 +52,10 @@ export const apply: Operation<'apply'> = async (context, request, by) => {
   if (concernsAny || request.prune) await catchUp(context.runtime, request);
   const state = stateOf(context.runtime);
   const groups = request.groups.map((wanted) => {
-    const committed = groupOf(state, wanted.group)?.definition;
-    const resources = wanted.resources.map((resource) =>
-      withKeptIdentity(resource, committed?.resources ?? []),
-    );
-    return withKeptSyncOption({ ...wanted, resources }, committed);
+    const committed = groupOf(state, wanted.group);
+    const used = usedDisksOf(committed);
+    const resources = wanted.resources.map((resource) => withKeptIdentity(resource, used));
+    return withKeptSyncOption({ ...wanted, resources }, committed?.definition);
   });
   const volumes = request.volumes?.map((wanted) => {
     const committed = volumeOf(state, wanted.volume)?.definition.disk;
