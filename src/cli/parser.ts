@@ -1,7 +1,19 @@
 /** What Holdfast adds to the parser of the command line. `program.ts` declares the commands with it. */
 import { Command, type Option, type ParseOptionsResult } from 'commander';
 
-/** Refuses a second value for an option that takes one. Commander itself would drop the first value. */
+/** A wrapper gives these as defaults, and its caller overrides them. They say where and how, and not what. */
+const LAST_ONE_COUNTS = [
+  'socket',
+  'config',
+  'dataDirectory',
+  'timeout',
+  'because',
+  'logFile',
+  'logFormat',
+  'trace',
+];
+
+/** Refuses a second value for any other option that takes one. Commander itself would drop the first value. */
 class StrictCommand extends Command {
   override createCommand(name?: string): Command {
     return new StrictCommand(name);
@@ -16,6 +28,9 @@ class StrictCommand extends Command {
   #refuseRepeat(option: Option): void {
     const key = option.attributeName();
     const collects = Array.isArray(this.getOptionValue(key));
+    // Beside `--config`, `--node` says which member this machine is.
+    const isOwnName = key === 'node' && this.options.some(({ long }) => long === '--config');
+    if (LAST_ONE_COUNTS.includes(key) || isOwnName) return;
     if (collects || this.getOptionValueSource(key) !== 'cli') return;
     this.error(`error: option '${option.flags}' takes one value, but is given more than once`);
   }

@@ -16,10 +16,15 @@ function quietProgram(): Command {
   return program;
 }
 
-it('no option of any command drops a value that it has been given', () => {
+const DEFAULTS = /^--(socket|config|data-directory|timeout|because|log-file|log-format|trace)$/;
+
+it('no option of any command drops a value, unless it sets a default', () => {
   const refused: string[] = [];
   for (const command of treeOf(quietProgram())) {
     for (const option of command.options.filter(({ required }) => required)) {
+      const isOwnName =
+        option.long === '--node' && command.helpInformation().includes('--config <');
+      if (DEFAULTS.test(option.long ?? '') || isOwnName) continue;
       const value = option.argChoices?.[0] ?? (option.flags.includes('duration') ? '1s' : '1');
       const give = () => command.parseOptions([`${option.long}=${value}`]);
       give();
@@ -32,16 +37,21 @@ it('no option of any command drops a value that it has been given', () => {
       }
     }
   }
-  expect(refused).toEqual(expect.arrayContaining(['holdfast --socket', 'import --output']));
+  expect(refused).toEqual(expect.arrayContaining(['history --node', 'import --output']));
 });
 
 it.each([
   'group import cib.xml -o a --output=b',
   'group import cib.xml -oa -ob',
-  '--because a stop web --because b',
   'history --limit 1 --limit 2',
 ])('`holdfast %s` is refused', (typed) => {
   expect(() => quietProgram().parse(typed.split(' '), { from: 'user' })).toThrow(/takes one value/);
+});
+
+it("a wrapper's defaults can be overridden", () => {
+  const run = quietProgram().commands.find((command) => command.name() === 'run');
+  run?.parseOptions('--config a --node n1 --config b --node n2'.split(' '));
+  expect(run?.opts()).toMatchObject({ config: 'b', node: 'n2' });
 });
 
 it('every --yes has -y', () => {

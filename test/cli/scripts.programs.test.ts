@@ -22,7 +22,7 @@ it.each([
   ['edit db --json', 'holdfast show GROUP', EXIT.usage],
   ['move --json', "missing required argument 'group'", EXIT.usage],
   ['history --limit all --json', 'expected a number', EXIT.usage],
-  ['--socket a --socket b status --json', 'takes one value', EXIT.usage],
+  ['history --limit 1 --limit 2 --json', 'takes one value', EXIT.usage],
   ['status --check --fast --json', "unknown option '--fast'", 3],
 ])('`holdfast %s` fails in JSON alone', async (typed, detail, status) => {
   const { code, stdout, stderr } = await holdfast(typed.split(' '), noDaemon());

@@ -122,9 +122,9 @@ test('several faults are told at once, in the order of the file', async () => {
 
 test('a command line that is not understood is no matter of the configuration', async () => {
   const argv = [...place.runArguments('node1'), '--no-such-option', '--json'];
-  const { status, stderr } = await holdfast(place, argv);
+  const { status, stdout } = await holdfast(place, argv);
   expect(status).toBe(EXIT.usage);
-  expect(stderr).toContain('--no-such-option');
+  expect(stdout).toContain('--no-such-option');
   expect((await holdfast(place, ['run'])).status).toBe(EXIT.usage);
 });
 

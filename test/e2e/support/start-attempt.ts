@@ -26,7 +26,7 @@ export type Attempt = {
   /** `JSON` alone where another case of the same code is tried in words. */
   readonly say?: 'JSON and words' | 'JSON';
   readonly node?: string;
-  /** Options with their values. They take the place of those that the command line would have. */
+  /** Take the place of what the command line would say, since the last of two options counts. */
   readonly argv?: readonly string[];
   /**
    * What becomes of the data directory. LevelDB orders its files again when it opens them; then what
@@ -44,11 +44,7 @@ export async function refused(
   const { code, status, says } = refusal;
   // The table of exit-codes.ts is what is documented; a test that expects another one is wrong.
   expect(startExitCodeOf(new HoldfastError(code))).toBe(status);
-  const isReplaced = (word = '') => word.startsWith('--') && argv.includes(word);
-  const kept = place
-    .runArguments(node)
-    .filter((word, at, all) => !isReplaced(word) && !isReplaced(all[at - 1]));
-  const run = [...kept, ...argv];
+  const run = [...place.runArguments(node), ...argv];
   const runningBefore = pids(place);
   const filesBefore = printOf(place.config.dataOf(node));
   const socketBefore = kindOf(place.config.socketOf(node));
