@@ -74,6 +74,11 @@ export function acceptLateWrites(
   return acceptGroup(state, { ...group, diskWriters, failures: [] }, line);
 }
 
+/** Whether the last committed takeover of this resource knew the disk by its present identity. */
+export function hasFenced(group: GroupState, disk: ResourceDefinition): boolean {
+  return writersOf(group, disk).epochs.some(({ epoch }) => epoch === fencedIn(group, disk));
+}
+
 /** The records of the disks that these definitions name. */
 export function writersFor(
   { diskWriters }: GroupState,

@@ -2,14 +2,15 @@
  * Keeps an identity as the log has it, when an edit only spells it differently. The records of a disk's keys and
  * writers go by that text, and a changed parameter would restart the group.
  */
-import type { ResourceDefinition } from '../cluster/definition.ts';
+import { isSharedDisk, type ResourceDefinition } from '../cluster/definition.ts';
+import { hasFenced } from '../cluster/disk-past.ts';
 import type { GroupState } from '../cluster/state.ts';
 import { isSameIdentity, usualIdentity } from '../lib/identity-spelling.ts';
 
-/** The disks that an owner of the group has used. A spelling that has no records may be the mistake to correct. */
+/** The disks that were last taken over by their present spelling. Any other spelling may be the mistake to correct. */
 export function usedDisksOf(group: GroupState | null): readonly ResourceDefinition[] {
-  const used = group?.diskWriters.map(({ parameters }) => parameters.identity) ?? [];
-  return group?.definition.resources.filter((disk) => used.includes(identityIn(disk) ?? '')) ?? [];
+  if (group === null) return [];
+  return group.definition.resources.filter((disk) => isSharedDisk(disk) && hasFenced(group, disk));
 }
 
 /** `committed` has the present disks of the same group or volume. A new identity gets the usual spelling. */

@@ -8,7 +8,10 @@ export function yamlText(document: Document, options: ToStringOptions = {}): str
   const unusual: Scalar[] = [];
   visit(document, {
     Scalar: (_, scalar) => {
-      if (typeof scalar.value === 'string' && !isPlainAscii(scalar.value)) unusual.push(scalar);
+      if (typeof scalar.value !== 'string') return;
+      // The library would change some texts of several lines that begin with a blank or an indicator.
+      if (/^(?![\w#/]).*\n/s.test(scalar.value)) scalar.type = Scalar.QUOTE_DOUBLE;
+      if (!isPlainAscii(scalar.value)) unusual.push(scalar);
     },
   });
   if (unusual.length === 0) return write();

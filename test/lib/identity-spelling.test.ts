@@ -75,13 +75,19 @@ it('an identity in the log keeps its spelling, for the agent and in an edit', ()
 
 it('a spelling is kept only if an owner has used it, so that an edit can correct a wrong one', () => {
   const stored = disk(`3${LONG}`);
-  const usedAs = (identity: string) =>
+  // A start that fails before the takeover leaves a record too.
+  const recordOf = (identity: string, epoch: number) => ({
+    parameters: { identity },
+    epochs: [{ epoch }],
+  });
+  const usedAfter = (fenced: number) =>
     usedDisksOf({
       definition: { resources: [stored] },
-      diskWriters: [{ parameters: { identity } }],
+      diskWriters: [recordOf(`naa.${LONG}`, 1), recordOf(`3${LONG}`, 2)],
+      fencedEpoch: { [stored.name]: fenced },
     } as unknown as GroupState);
-  expect(usedAs(`3${LONG}`)).toEqual([stored]);
-  expect(usedAs(`naa.${LONG}`)).toEqual([]);
+  expect(usedAfter(2)).toEqual([stored]);
+  expect(usedAfter(1)).toEqual([]);
 });
 
 it('a witness takes the same spellings, and a link stays a link', () => {

@@ -19,7 +19,8 @@ export async function move(
   const { from, to } = answer.data;
   if (from !== null && from === to) {
     const results = await awaitResult(context, options, groupMoves(group, from, to), 0);
-    return printResult(context, answer, [`${group} is already on ${to}`, ...results]);
+    const note = locationPreferenceMs > 0 ? ', so this move adds no preference for that node' : '';
+    return printResult(context, answer, [`${group} is already on ${to}${note}`, ...results]);
   }
   const source = from === null ? '' : ` from ${from}`;
   const lines = options.wait

@@ -33,7 +33,7 @@
 # The file may name a node that has yet to join, or need the new package. Then a refusal means nothing.
 - name: Say why the groups would be refused
   ansible.builtin.fail:
-    msg: "{{ holdfast_tried.stdout or holdfast_tried.stderr }}"
+    msg: "{{ (holdfast_tried.stdout or holdfast_tried.stderr) | regex_replace(holdfast_stale_refusal, holdfast_its_first_line) }}"
   when:
     - holdfast_tried.rc | default(0) != 0
     - holdfast_answering | length == ansible_play_batch | length and not holdfast_awaits_package | bool

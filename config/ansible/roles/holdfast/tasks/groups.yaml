@@ -18,7 +18,9 @@
   rescue:
     - name: Say why the groups were not applied
       ansible.builtin.fail:
-        msg: "{{ ansible_failed_result.stdout | default('') or ansible_failed_result.stderr | default('') or ansible_failed_result.msg }}"
+        msg: >-
+          {{ (ansible_failed_result.stdout | default('') or ansible_failed_result.stderr | default('') or ansible_failed_result.msg)
+          | regex_replace(holdfast_stale_refusal, holdfast_its_first_line) }}
 
 - name: Compare the groups with the cluster
   ansible.builtin.include_tasks: dry-run.yaml

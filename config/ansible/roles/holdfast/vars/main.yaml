@@ -16,3 +16,7 @@ holdfast_answers: "{{ inventory_hostname in holdfast_answering }}"
 
 # In check mode, the installed program may be missing, or too old for what the inventory asks.
 holdfast_awaits_package: "{{ ansible_check_mode and (holdfast_copied is changed or holdfast_deb is changed or holdfast_rpm is changed) }}"
+
+# The refusal of a stale revision shows the changed values after its first line. They may be passwords.
+holdfast_stale_refusal: '(REVISION_MISMATCH.*?"detail":"[^"\\]*)(?:[^"\\]|\\.)*'
+holdfast_its_first_line: '\1'
