@@ -30,7 +30,7 @@ const PARTS: readonly Part[] = [
   { name: 'everything', admits: () => true },
 ];
 
-const RELATIVE_IMPORT = /\bimport\('(\.[^']+)'\)(?!\.[A-Z])/g;
+const RELATIVE_IMPORT = /\bimport\(\s*'(\.[^']+)'\s*\)(?!\.[A-Z])/g;
 
 export type Parts = {
   /** Makes each `import()` in the text of this file load the part of its target. */

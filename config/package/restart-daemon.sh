@@ -1,4 +1,3 @@
-#!/bin/sh
 # Runs the command in its arguments, which restarts the daemon after an upgrade. It does not if this release would
 # refuse the node's file: no daemon would adopt the groups then, and they would fail over.
 file=/etc/holdfast/holdfast.yaml

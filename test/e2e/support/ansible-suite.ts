@@ -208,6 +208,15 @@ export function testTheRole(program: string): void {
     await wait('the application runs', () => application().length === 1);
   });
 
+  test('the refusal of a stale revision does not show the password that differs', () => {
+    const stale = groupsFile(1, site.directory)
+      .replace(PASSWORD, 'an-older-one')
+      .replace('    resources:', '    revision: 1-000000000000\n$&');
+    writeFileSync(site.path('stale.yaml'), stale);
+    for (const options of [CHECK, []])
+      expectFailure(play({ groups_file: 'stale.yaml' }, ...options), 'has revision');
+  });
+
   test('the next run makes the restart that an interrupted one has left undone', () => {
     writeFileSync(`${site.fileOf('node2')}.before-ansible`, filesOf()[1] ?? '');
     writeFileSync(site.path('restarts'), '');
