@@ -7,7 +7,6 @@
  * (`config/package/bundle.ts`) defines `HOLDFAST_BUNDLED_VERSION`.
  */
 import { existsSync, realpathSync, statSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 
 // Without a listener, Node answers this signal with a debugger that every local user can reach.
 process.on('SIGUSR1', () => {});
@@ -76,7 +75,7 @@ if (!bundled && import.meta.url.includes('/node_modules/')) {
     return { main: (options, overrides) => main(options, overrides, endSignal) };
   });
 } else {
-  const node = fileURLToPath(new URL('../node_modules/node/bin/node', import.meta.url));
+  const node = await pathOf(new URL('../node_modules/node/bin/node', import.meta.url));
   // After a `git pull`, the project's own Node may be the one that is too old.
   if (existsSync(node) && realpathSync(node) !== process.execPath) await restartWith(node);
   else {
@@ -96,6 +95,15 @@ function keepCompiledCode() {
   if (uid !== process.geteuid()) return;
   const cache = `${import.meta.dirname}/../node_modules/.cache/holdfast-command`;
   process.getBuiltinModule('node:module').enableCompileCache(cache);
+}
+
+/**
+ * Only a restart needs `node:url`. As a static import, it would be one more file for each command of the bundle.
+ *
+ * @param {URL | string} url
+ */
+async function pathOf(url) {
+  return (await import('node:url')).fileURLToPath(url);
 }
 
 /** Since this process began. */
@@ -131,7 +139,7 @@ function firstEndSignal() {
  * @param {string[]} options
  */
 async function restartWith(node, ...options) {
-  const args = [...options, fileURLToPath(import.meta.url), ...process.argv.slice(2)];
+  const args = [...options, await pathOf(import.meta.url), ...process.argv.slice(2)];
   // `execve` keeps the pid and does not return. An older Node needs a child process.
   if (typeof process.execve === 'function') process.execve(node, [node, ...args], process.env);
   const { spawn } = await import('node:child_process');
