@@ -3,11 +3,12 @@
  * After each tenth of the moves, the benchmark notes the private memory and the open files of the largest daemon.
  */
 import { parseArgs } from 'node:util';
-import { DAEMON_PATTERN } from '../test/tools/lab/daemon-command.ts';
+import { askSocket, DAEMON_PATTERN } from '../test/tools/lab/daemon-command.ts';
+import type { FailoverLab } from '../test/tools/lab/failover-lab.ts';
 import type { Machine } from '../test/tools/lab/lab.ts';
 import { openLab } from '../test/tools/lab/open-lab.ts';
+import { until } from '../test/tools/until.ts';
 import { Campaign, TOY } from './failover/campaign.ts';
-import { faultNamed } from './failover/faults.ts';
 import { levelOff, type Sample } from './level-off.ts';
 import { memoryOf } from './node-cost.ts';
 
@@ -43,6 +44,17 @@ async function sample(nodes: readonly Machine[], done: number): Promise<Sample> 
   return line;
 }
 
+/** On a busy machine, the next move may come too early. So a refusal is printed, and the move is tried again. */
+async function move({ lab, groupName }: FailoverLab, id: number): Promise<void> {
+  const order = askSocket(`/v1/groups/${groupName}/move`, 5, { to: null });
+  const isAccepted = async (): Promise<boolean> => {
+    const answer = JSON.parse(await lab.guest(id).ok(order));
+    if (!('data' in answer)) say(`refused: ${answer.code} ${JSON.stringify(answer.context)}`);
+    return 'data' in answer;
+  };
+  await until(isAccepted, { what: 'the move is accepted', intervalMs: 500 });
+}
+
 const lab = await openLab('native', { nodes: 3, luns: 1, say });
 try {
   const campaign = await Campaign.start({ ...TOY, lab, say });
@@ -53,7 +65,7 @@ try {
   const samples = [await sample(lab.nodes, 0)];
   let owner = await all.served();
   for (let done = 1; done <= moves; done += 1) {
-    await faultNamed('move').inject(all, owner);
+    await move(all, owner.id);
     owner = await all.served({ not: owner.id, after: owner.epoch });
     if (done % (moves / SAMPLES) === 0) samples.push(await sample(lab.nodes, done));
   }

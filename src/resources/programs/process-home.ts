@@ -113,6 +113,7 @@ export class ProcessHomes {
     occasion: Occasion = 'start',
   ) {
     const { user, directory = null, environment } = action.parameters;
+    this.#nextLookMs.delete(keyOf(action));
     const bound = { signal: action.signal, timeoutMs: action.startTimeoutMs * LOOKUP_SHARE };
     const [prefix, baseEnvironment] = await Promise.all([
       user === undefined ? withoutRights() : asUser(user, bound),
@@ -159,7 +160,7 @@ export class ProcessHomes {
   boundLog(action: Action): void {
     const now = this.#options.clock.now();
     if (now < (this.#nextLookMs.get(keyOf(action)) ?? now)) return;
-    this.#nextLookMs.set(keyOf(action), now + LOOK_AT_LOG_EVERY_MS);
+    this.#nextLookMs.set(keyOf(action), now + LOOK_AT_LOG_EVERY_MS - action.monitorIntervalMs);
     void boundLog(this.logPath(action));
   }
 
