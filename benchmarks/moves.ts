@@ -66,7 +66,7 @@ try {
   let owner = await all.served();
   for (let done = 1; done <= moves; done += 1) {
     await move(all, owner.id);
-    owner = await all.served({ not: owner.id, after: owner.epoch });
+    owner = await all.served({ after: owner.epoch });
     if (done % (moves / SAMPLES) === 0) samples.push(await sample(lab.nodes, done));
   }
   console.log(JSON.stringify({ lab: 'native', moves, samples, levelOff: levelOff(samples) }));

@@ -215,6 +215,8 @@ export function testTheRole(program: string): void {
     writeFileSync(site.path('stale.yaml'), stale);
     for (const options of [CHECK, []])
       expectFailure(play({ groups_file: 'stale.yaml' }, ...options), 'has revision');
+    // The node gets its copy of the right file back.
+    expectChanges(play({}), ['node1']);
   });
 
   test('the next run makes the restart that an interrupted one has left undone', () => {
