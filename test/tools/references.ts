@@ -115,7 +115,8 @@ A file is YAML in UTF-8, with anchors and \`<<\` if you like. [Limits](limits.md
 size.
 
 - **A text is passed on as you wrote it**, with or without quotes. \`UMASK: 0027\`, \`VERSION: 1.10\` and
-  \`DEBUG: True\` reach the program in these spellings. Write \`""\` for an empty text, and put \`null\` or \`~\` in quotes.
+  \`DEBUG: True\` reach the program in these spellings. Write \`""\` for an empty text,
+  and put \`null\` or \`~\` in quotes.
 - **A number is never changed.** \`0x1F\` and \`1e3\` are numbers where a key takes one. Holdfast refuses a number
   that it would have to round, and one such as \`010\`, which could mean 10 or 8.
 - **An invisible character is refused** in a key, a name, a path or the indentation (\`CONFIG_CHARACTER\`). Such a
