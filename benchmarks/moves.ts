@@ -15,7 +15,7 @@ import { memoryOf } from './node-cost.ts';
 const SAMPLES = 10;
 
 const { values } = parseArgs({
-  options: { moves: { type: 'string', default: '4000' }, json: { type: 'boolean' } },
+  options: { moves: { type: 'string', default: '2000' }, json: { type: 'boolean' } },
 });
 const moves = Number(values.moves);
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
