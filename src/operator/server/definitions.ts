@@ -15,6 +15,7 @@ import {
 } from '../../cluster/definition.ts';
 import { checkGroupsFile, type WantedGroups } from '../../config/groups-file.ts';
 import { refusalOf, refusalOfVolume } from '../../config/refusal.ts';
+import { bytesOf } from '../../config/size.ts';
 import { assertDefined } from '../../lib/assert.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { NodeId } from '../../lib/ids.ts';
@@ -112,8 +113,7 @@ function checkedVolume(unchecked: object | undefined, index: number): VolumeDefi
 }
 
 function checkSize(definition: object, at: string): void {
-  const bytes = Buffer.byteLength(JSON.stringify(definition));
-  const detail = excessOf(LIMITS.definitionBytes, bytes);
+  const detail = excessOf(LIMITS.definitionBytes, bytesOf(definition));
   if (detail !== null) throw new HoldfastError('BODY_TOO_LARGE', { at, detail });
 }
 
