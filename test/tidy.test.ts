@@ -199,7 +199,17 @@ function styleProblems(source: Source): string[] {
 const SUBJECTS: Readonly<Record<string, readonly string[]>> = {
   daemon: [...DAEMON_SUBJECTS, 'questions', 'trace'],
   resources: ['storage', 'network', 'programs', 'services', 'prerequisites', 'local-files'],
-  operator: ['api', 'server', 'orders', 'status', 'explain', 'metrics', 'notify', 'what-if'],
+  operator: [
+    'api',
+    'server',
+    'orders',
+    'results',
+    'status',
+    'explain',
+    'metrics',
+    'notify',
+    'what-if',
+  ],
 };
 /** What joins the subjects. */
 const TOP_OF_DAEMON =

@@ -17,6 +17,8 @@ import { monotonicClock as clock } from '../../linux/clock.ts';
 import { contentOf } from '../../linux/disk/format.ts';
 import { ownMapName } from '../../linux/disk/map-names.ts';
 import type { MirrorAnswer } from '../../operator/api/operator.ts';
+import { awaitResult, type WaitOptions } from '../../operator/results/await-result.ts';
+import { groupStarts, groupsSettle } from '../../operator/results/goals.ts';
 import type { ActionContext } from '../../resources/agent.ts';
 import { namesBelow } from '../../resources/storage/below.ts';
 import { deviceAt } from '../../resources/storage/devices.ts';
@@ -31,8 +33,6 @@ import {
   usage,
 } from '../command.ts';
 import type { ExitCode } from '../exit-codes.ts';
-import { awaitResult, type WaitOptions } from '../groups/await-result.ts';
-import { groupStarts, groupsSettle } from '../groups/goals.ts';
 import { UNOWNED } from './disk-prepare.ts';
 
 type CreateOptions = WaitOptions & {

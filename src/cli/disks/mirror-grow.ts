@@ -5,11 +5,11 @@ import { HoldfastError } from '../../lib/error.ts';
 import { sizeText } from '../../lib/size.ts';
 import { geometryOf } from '../../mirror/geometry.ts';
 import type { MirrorGrowth } from '../../operator/api/operator.ts';
+import { awaitResult } from '../../operator/results/await-result.ts';
+import { groupRestarts } from '../../operator/results/goals.ts';
 import { atOrBelow } from '../../resources/storage/devices.ts';
 import { type CommandContext, stateOf } from '../command.ts';
 import { confirm } from '../confirm.ts';
-import { awaitResult } from '../groups/await-result.ts';
-import { groupRestarts } from '../groups/goals.ts';
 
 type Options = { readonly resource?: string; readonly yes?: boolean; readonly timeout: number };
 

@@ -1,11 +1,11 @@
 /** `holdfast data accept` lets a service adopt the data that its next start finds. */
 
 import { groupOf } from '../../cluster/queries.ts';
+import { awaitResult, type WaitOptions } from '../../operator/results/await-result.ts';
+import { groupsSettle } from '../../operator/results/goals.ts';
+import { waitFor } from '../../operator/results/wait-for.ts';
 import { type CommandContext, printResult, stateOf, statusOf, usage } from '../command.ts';
 import type { ExitCode } from '../exit-codes.ts';
-import { awaitResult, type WaitOptions } from './await-result.ts';
-import { groupsSettle } from './goals.ts';
-import { waitFor } from './wait-for.ts';
 
 type AcceptOptions = WaitOptions & { readonly empty?: boolean; readonly collation?: string };
 

@@ -11,13 +11,12 @@ import { changedValues } from '../../config/written.ts';
 import { hasCode } from '../../lib/error.ts';
 import { describeDisks, knownDisks, listDisks } from '../../linux/disk/known-disks.ts';
 import type { Answer, ApplyAnswer } from '../../operator/api/operator.ts';
+import type { WaitOptions } from '../../operator/results/await-result.ts';
+import { waitFor } from '../../operator/results/wait-for.ts';
 import { type CommandContext, printResult, stateOf, usage } from '../command.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { renderFaults } from '../render/faults.ts';
 import { paint, type Terminal } from '../render/terminal.ts';
-import type { WaitOptions } from './await-result.ts';
-import type { Goal } from './goals.ts';
-import { waitFor } from './wait-for.ts';
 
 export type ApplyOptions = WaitOptions & {
   readonly file?: readonly string[];
@@ -149,27 +148,13 @@ async function make(
   if (!context.json) context.print(renderChanges(terminal, asked));
   if (dryRun) return printResult(context, asked, []);
   // A dry run waits for nothing, and saves the time to load these.
-  const { awaitResult } = await import('./await-result.ts');
-  const { groupsFollowFile, groupsVanish, keepingDefinitions, unlessRefused } = await import(
-    './goals.ts'
-  );
-  const gone = changes.filter(({ subject, what }) => subject === 'group' && what === 'delete');
-  const edited = changes.flatMap(({ name, edit }) => (edit === undefined ? [] : name));
-  const defined = changes.flatMap(({ subject, name }) => (subject === 'group' ? name : []));
-  const redefined = changes.flatMap(({ subject, name, what }) =>
-    subject === 'group' && what === 'change' ? name : [],
-  );
+  const { awaitResult } = await import('../../operator/results/await-result.ts');
+  const { goalOfChanges } = await import('../../operator/results/order-goals.ts');
   const follows = groups.filter((group) => !unready.includes(group));
   const next = unready.map(
     (group) => `${group} waits for its mirror; next: holdfast mirror create ${group}`,
   );
-  const goal: Goal = (status) => [
-    ...keepingDefinitions(
-      redefined,
-      unlessRefused(defined, groupsFollowFile(follows, edited)),
-    )(status),
-    ...groupsVanish(gone.map(({ name }) => name))(status),
-  ];
+  const goal = goalOfChanges(changes, follows);
   if (changes.length === 0) {
     // A file that has failed must not succeed only because it is applied again.
     await awaitResult(context, options, goal);

@@ -1,9 +1,9 @@
 /** `holdfast cleanup` clears the failures of a group or of a node. */
 
+import { awaitResult, type WaitOptions } from '../../operator/results/await-result.ts';
+import { groupsSettle } from '../../operator/results/goals.ts';
 import { type CommandContext, printResult, usage } from '../command.ts';
 import type { ExitCode } from '../exit-codes.ts';
-import { awaitResult, type WaitOptions } from './await-result.ts';
-import { groupsSettle } from './goals.ts';
 
 export async function cleanup(
   context: CommandContext,

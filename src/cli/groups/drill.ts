@@ -7,14 +7,14 @@ import type { GroupPolicy } from '../../cluster/policy.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { conditionText } from '../../operator/api/alerts.ts';
 import type { GroupStatus, Timeline } from '../../operator/api/operator.ts';
+import { awaitResult } from '../../operator/results/await-result.ts';
+import { groupRestarts } from '../../operator/results/goals.ts';
+import { waitFor } from '../../operator/results/wait-for.ts';
 import { overruns } from '../../planner/budget.ts';
 import { type CommandContext, groupStatusOf, printResult, snapshotOf } from '../command.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { renderTimeline } from '../render/chart.ts';
-import { awaitResult } from './await-result.ts';
-import { groupRestarts } from './goals.ts';
 import { orderMove } from './order-move.ts';
-import { waitFor } from './wait-for.ts';
 
 type DrillOptions = { readonly within?: number; readonly back?: boolean; readonly timeout: number };
 

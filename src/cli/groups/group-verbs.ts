@@ -5,12 +5,12 @@ import { groupOf, isDeleted } from '../../cluster/queries.ts';
 import type { ClusterState } from '../../cluster/state.ts';
 import { revisionOf } from '../../cluster/wanted/revisions.ts';
 import { HoldfastError } from '../../lib/error.ts';
+import { awaitResult, type WaitOptions } from '../../operator/results/await-result.ts';
+import { groupRestarts, groupStarts, groupStops } from '../../operator/results/goals.ts';
 import { type CommandContext, printResult, stateOf, statusOf } from '../command.ts';
 import { confirm } from '../confirm.ts';
 import type { ExitCode } from '../exit-codes.ts';
 import type { Lines } from '../render/terminal.ts';
-import { awaitResult, type WaitOptions } from './await-result.ts';
-import { groupRestarts, groupStarts, groupStops } from './goals.ts';
 import { orderResource } from './resource-verbs.ts';
 
 /** Without results, the command has not waited. */

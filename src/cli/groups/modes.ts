@@ -1,18 +1,11 @@
 /** `holdfast standby`, `maintenance` and `online`, for a node, a group, a resource, a volume or the cluster. */
 
 import type { Mode } from '../../cluster/command.ts';
-import type { GroupStatus, ModeSubject } from '../../operator/api/operator.ts';
+import type { ModeSubject } from '../../operator/api/operator.ts';
+import { awaitResult, STEADY_MS, type WaitOptions } from '../../operator/results/await-result.ts';
+import { goalOfMode } from '../../operator/results/order-goals.ts';
 import { type CommandContext, printResult, usage } from '../command.ts';
 import type { ExitCode } from '../exit-codes.ts';
-import { awaitResult, STEADY_MS, type WaitOptions } from './await-result.ts';
-import {
-  allSettles,
-  type Goal,
-  groupsSettle,
-  nodeEmpties,
-  nodeReturns,
-  whileNodeIs,
-} from './goals.ts';
 
 type ModeOptions = WaitOptions & {
   group?: string;
@@ -32,7 +25,8 @@ export async function setMode(
   const subject = subjectOf(node, options);
   // Plain maintenance starts and stops nothing.
   const waits = options.wait && (mode !== 'maintenance' || upTo !== undefined);
-  const goal = waits ? await goalOf(context, subject, mode) : null;
+  const readGroups = async () => (await context.client.call('groups', {})).data;
+  const goal = waits ? await goalOfMode(subject, mode, readGroups) : null;
   const answer = await context.client.call('setMode', { subject, mode });
   const steadyMs = mode === 'online' ? STEADY_MS : 0;
   const results = goal === null ? [] : await awaitResult(context, options, goal, steadyMs);
@@ -53,26 +47,6 @@ export async function setMode(
     maintenance: [`${name} is in maintenance`, ...maintenanceWarning(options, name)],
   };
   return printResult(context, answer, [...lines[mode], ...results]);
-}
-
-/** Call it before the order. Afterwards, the groups of a node may have moved already. */
-async function goalOf(context: CommandContext, subject: ModeSubject, mode: Mode): Promise<Goal> {
-  if (subject.kind === 'cluster') return allSettles();
-  if (subject.kind === 'volume') return allSettles(subject.volume);
-  if (subject.kind !== 'node') return groupsSettle(({ group }) => group === subject.group);
-  const { node } = subject;
-  const { data } = await context.client.call('groups', {});
-  const names = (isChosen: (group: GroupStatus) => boolean) =>
-    data.filter(isChosen).map(({ group }) => group);
-  const owned = names(({ owner }) => owner === node);
-  if (mode === 'standby') return whileNodeIs(node, mode, nodeEmpties(node, owned));
-  const waitsForNode = ({ owner, mode, preflight }: GroupStatus) =>
-    owner === null &&
-    mode === 'online' &&
-    preflight.some(
-      (check) => check.node === node && (check.eligible || check.code === 'VOLUME_NOT_MOUNTED'),
-    );
-  return whileNodeIs(node, mode, nodeReturns(node, names(waitsForNode)));
 }
 
 /** @throws {HoldfastError} USAGE unless exactly one of node, group, volume and cluster is named */

@@ -3,10 +3,10 @@
 import { policyOf } from '../../cluster/policy.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import { durationText } from '../../lib/duration.ts';
+import { awaitResult, type WaitOptions } from '../../operator/results/await-result.ts';
+import { groupMoves } from '../../operator/results/goals.ts';
 import { type CommandContext, printResult, stateOf } from '../command.ts';
 import type { ExitCode } from '../exit-codes.ts';
-import { awaitResult, type WaitOptions } from './await-result.ts';
-import { groupMoves } from './goals.ts';
 import { orderMove } from './order-move.ts';
 
 export async function move(

@@ -3,9 +3,9 @@ import { hasCode } from '../../lib/error.ts';
 import type { Answer, InputOf, MoveAnswer } from '../../operator/api/operator.ts';
 import { backlogText } from '../../operator/explain/backlog-text.ts';
 import { STEADY_LAG } from '../../operator/explain/mirror-text.ts';
+import { awaitResult, type WaitOptions } from '../../operator/results/await-result.ts';
+import { legsLetMove, mayMoveAfterCopy } from '../../operator/results/goals.ts';
 import { type CommandContext, groupStatusOf } from '../command.ts';
-import { awaitResult, type WaitOptions } from './await-result.ts';
-import { legsLetMove, mayMoveAfterCopy } from './goals.ts';
 
 const LOOK_EVERY_MS = 200;
 

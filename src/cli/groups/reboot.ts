@@ -3,8 +3,8 @@
 import { memberOf } from '../../cluster/queries.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { rebootWaitsFor } from '../../operator/api/reboot-wait.ts';
+import { waitFor } from '../../operator/results/wait-for.ts';
 import { type CommandContext, printResult, snapshotOf, statusOf } from '../command.ts';
-import { waitFor } from './wait-for.ts';
 
 /** @throws {HoldfastError} REBOOT_FAILED; WAIT_TIMED_OUT, after which the reboot goes on */
 export async function reboot(

@@ -1,9 +1,9 @@
 /** `holdfast restart GROUP RESOURCE` and `holdfast reload`. Each sends its order, and waits for the owner's answer. */
 import type { RequestOf } from '../../operator/api/operator.ts';
+import { awaitResult, type WaitOptions } from '../../operator/results/await-result.ts';
+import { orderEnds } from '../../operator/results/goals.ts';
 import { type CommandContext, printResult } from '../command.ts';
 import type { ExitCode } from '../exit-codes.ts';
-import { awaitResult, type WaitOptions } from './await-result.ts';
-import { orderEnds } from './goals.ts';
 
 export function reload(
   context: CommandContext,

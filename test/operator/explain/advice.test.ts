@@ -1,11 +1,11 @@
 /** What `status`, `why` and a failed command advise. */
 import { describe, expect, it } from 'vitest';
-import { groupsFollowFile, keepingDefinitions } from '../../../src/cli/groups/goals.ts';
 import { renderStatus } from '../../../src/cli/render/status.ts';
 import { terminalOf } from '../../../src/cli/render/terminal.ts';
 import { type SpaceUse, spaceUseText } from '../../../src/lib/space-use.ts';
 import type { Answer, ClusterStatus, GroupStatus } from '../../../src/operator/api/operator.ts';
 import { whyGroup, whyNode } from '../../../src/operator/explain/why.ts';
+import { groupsFollowFile, keepingDefinitions } from '../../../src/operator/results/goals.ts';
 import { INQUORATE, QUORATE, withVerdict } from '../server/fake-daemon.ts';
 
 const withGroup = (change: Partial<GroupStatus>) =>

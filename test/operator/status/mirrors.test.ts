@@ -1,7 +1,6 @@
 /** What operators see of a mirror, and which of their commands wait for its copy. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { disarm } from '../../../src/cli/groups/disarm.ts';
-import { groupsFollowFile } from '../../../src/cli/groups/goals.ts';
 import { setMode } from '../../../src/cli/groups/modes.ts';
 import { move } from '../../../src/cli/groups/move.ts';
 import { renderGroupsAlone } from '../../../src/cli/render/status.ts';
@@ -19,6 +18,7 @@ import { rebootWaitsFor } from '../../../src/operator/api/reboot-wait.ts';
 import { localTime } from '../../../src/operator/explain/entry.ts';
 import { whyGroup } from '../../../src/operator/explain/why.ts';
 import { createMetrics } from '../../../src/operator/metrics/metrics.ts';
+import { groupsFollowFile } from '../../../src/operator/results/goals.ts';
 import { writerFor } from '../../../src/operator/server/disclosure.ts';
 import { whatIf } from '../../../src/operator/what-if/what-if.ts';
 import { aContext } from '../../cli/a-context.ts';

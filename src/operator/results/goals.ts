@@ -7,20 +7,10 @@ import { exceptFor } from '../../cluster/rollback.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { lasts } from '../../lib/problems.ts';
 import { STOPS_PLANNED_MOVES } from '../../lib/standby-warnings.ts';
-import type {
-  ClusterStatus,
-  GroupStatus,
-  OrderAnswer,
-  VolumeStatus,
-} from '../../operator/api/operator.ts';
-import { inParentheses } from '../../operator/explain/entry.ts';
-import {
-  awaitedCopyText,
-  isCatchingUp,
-  mirrorText,
-  unequalLegs,
-} from '../../operator/explain/mirror-text.ts';
-import { failureLine, refusalLine } from '../../operator/explain/problem-line.ts';
+import type { ClusterStatus, GroupStatus, OrderAnswer, VolumeStatus } from '../api/operator.ts';
+import { inParentheses } from '../explain/entry.ts';
+import { awaitedCopyText, isCatchingUp, mirrorText, unequalLegs } from '../explain/mirror-text.ts';
+import { failureLine, refusalLine } from '../explain/problem-line.ts';
 
 export type Progress = {
   readonly name: string;
@@ -140,8 +130,18 @@ function goalOfGroup(
 ): Goal {
   return (status) => {
     const found = status.groups.find(({ group }) => group === name);
-    return [found ? judge(status, found) : overtaken(name, `another command has deleted ${name}`)];
+    return [found ? judge(status, found) : deleted(name)];
   };
+}
+
+/** For a goal that passes over a missing group. */
+export function whileGroupExists(name: string, goal: Goal): Goal {
+  return (status) =>
+    status.groups.some(({ group }) => group === name) ? goal(status) : [deleted(name)];
+}
+
+function deleted(name: string): Progress {
+  return overtaken(name, `another command has deleted ${name}`);
 }
 
 function overtaken(name: string, text: string): Progress {
@@ -218,27 +218,20 @@ function failedEditText(
  * @throws {HoldfastError} the code of a failed reload, or RESTART_FAILED
  */
 export function orderEnds(name: string, resource: string, { epoch, id }: OrderAnswer): Goal {
-  return (status) =>
-    status.groups
-      .filter(({ group }) => group === name)
-      .map((group) => {
-        const order = group.epoch === epoch ? group.orders?.[resource] : undefined;
-        if (order === undefined) {
-          const progress = settles(status, group);
-          const text = `the whole group has stopped meanwhile; ${progress.text}`;
-          return { ...progress, text };
-        }
-        if (order.id !== id)
-          return overtaken(name, `another command for ${resource} has come since`);
-        if (!order.isDone)
-          return waits(
-            group,
-            `${name}: ${stepsOf(group) || `waiting for ${group.owner} to confirm`}`,
-          );
-        if (order.failure !== null) throw errorOf(order.verb, order.failure);
-        if (order.verb === 'restart' && !isUp(group)) return settles(status, group);
-        return reached(name, `${resource} of ${name} is ${order.verb}ed on ${group.owner}`);
-      });
+  return goalOfGroup(name, (status, group) => {
+    const order = group.epoch === epoch ? group.orders?.[resource] : undefined;
+    if (order === undefined) {
+      const progress = settles(status, group);
+      const text = `the whole group has stopped meanwhile; ${progress.text}`;
+      return { ...progress, text };
+    }
+    if (order.id !== id) return overtaken(name, `another command for ${resource} has come since`);
+    if (!order.isDone)
+      return waits(group, `${name}: ${stepsOf(group) || `waiting for ${group.owner} to confirm`}`);
+    if (order.failure !== null) throw errorOf(order.verb, order.failure);
+    if (order.verb === 'restart' && !isUp(group)) return settles(status, group);
+    return reached(name, `${resource} of ${name} is ${order.verb}ed on ${group.owner}`);
+  });
 }
 
 function errorOf(verb: ResourceVerb, failure: ResourceFailure): HoldfastError {
@@ -271,20 +264,17 @@ export function groupsVanish(names: readonly string[]): Goal {
 
 /** The group is up on `to`. With null, any node but `from` will do. */
 export function groupMoves(name: string, from: string | null, to: string | null): Goal {
-  return (status) =>
-    status.groups
-      .filter(({ group }) => group === name)
-      .map((group) => {
-        const progress = settles(status, group);
-        const hasArrived =
-          group.owner !== null && (to === null ? group.owner !== from : group.owner === to);
-        if (progress.state !== 'reached' || hasArrived) return progress;
-        return {
-          name,
-          state: 'failed',
-          text: `${progress.text}, and not on ${to ?? 'another node'}`,
-        };
-      });
+  return goalOfGroup(name, (status, group) => {
+    const progress = settles(status, group);
+    const hasArrived =
+      group.owner !== null && (to === null ? group.owner !== from : group.owner === to);
+    if (progress.state !== 'reached' || hasArrived) return progress;
+    return {
+      name,
+      state: 'failed',
+      text: `${progress.text}, and not on ${to ?? 'another node'}`,
+    };
+  });
 }
 
 /** Only a copy keeps the group off `to`, or the copy has just ended. With null, any other node will do. */

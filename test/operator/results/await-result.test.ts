@@ -1,6 +1,7 @@
 /** When a command that waits succeeds, fails or goes on waiting. */
 import { expect, it } from 'vitest';
-import { awaitResult } from '../../../src/cli/groups/await-result.ts';
+import type { GroupStatus } from '../../../src/operator/api/operator.ts';
+import { awaitResult } from '../../../src/operator/results/await-result.ts';
 import {
   allSettles,
   type Goal,
@@ -12,11 +13,10 @@ import {
   groupsVanish,
   nodeEmpties,
   unlessRefused,
-} from '../../../src/cli/groups/goals.ts';
-import type { GroupStatus } from '../../../src/operator/api/operator.ts';
+} from '../../../src/operator/results/goals.ts';
 import { SURVEY_AGAIN_MS } from '../../../src/resources/prerequisites/prerequisites.ts';
-import { QUORATE } from '../../operator/server/fake-daemon.ts';
-import { aContext } from '../a-context.ts';
+import { aContext } from '../../cli/a-context.ts';
+import { QUORATE } from '../server/fake-daemon.ts';
 
 type Change = Partial<GroupStatus>;
 const SERVED = ['ledger is served on node2'];

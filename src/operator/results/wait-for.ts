@@ -1,7 +1,8 @@
 /** Waits for a condition of the cluster. It polls, because no event tells of a start's progress or of eligibility. */
+
+import type { Clock } from '../../lib/clock.ts';
 import { durationText } from '../../lib/duration.ts';
 import { HoldfastError } from '../../lib/error.ts';
-import type { CommandContext } from '../command.ts';
 
 const PAUSE_MS = 200;
 /** The status of a large cluster is costly. So a pause is this many times as long as the question. */
@@ -12,7 +13,7 @@ const PAUSE_FACTOR = 4;
  * @throws {HoldfastError} WAIT_TIMED_OUT after `limitMs`, or the error of `ask`
  */
 export async function waitFor<T>(
-  { clock }: CommandContext,
+  { clock }: { readonly clock: Clock },
   ask: () => Promise<T | null>,
   limitMs: number,
   facts: () => object = () => ({}),

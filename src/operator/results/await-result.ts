@@ -1,19 +1,30 @@
 /**
- * Waits until the cluster has carried an order out, and prints each step.
+ * Waits until the cluster has carried an order out, and reports each step.
  *
  * Only the leader knows whether another try follows, and this node may not lead. So the wait fails only when its reason
  * has lasted: the cluster says that it has stopped trying, each node refuses the group, or no node does anything.
  * A slow start is no failure.
  */
+
+import type { Clock } from '../../lib/clock.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import { lastOutputIn } from '../../lib/last-output.ts';
-import type { ClusterStatus, GroupStatus } from '../../operator/api/operator.ts';
-import { remediesIn } from '../../operator/explain/explanation.ts';
-import { remediesOfLegs } from '../../operator/explain/why-mirror.ts';
-import { type CommandContext, statusOf } from '../command.ts';
-import type { Lines } from '../render/terminal.ts';
+import type { Answer, ClusterStatus, GroupStatus } from '../api/operator.ts';
+import { remediesIn } from '../explain/explanation.ts';
+import { remediesOfLegs } from '../explain/why-mirror.ts';
 import { type Goal, isBusy, type Progress } from './goals.ts';
 import { waitFor } from './wait-for.ts';
+
+type Lines = readonly string[];
+
+/** The program that waits: a command, or the dashboard. */
+export type Waiter = {
+  readonly client: {
+    call(name: 'status', input: Record<string, never>): Promise<Answer<ClusterStatus>>;
+  };
+  readonly clock: Clock;
+  progress(line: string): void;
+};
 
 export type WaitOptions = { readonly wait: boolean; readonly timeout: number };
 
@@ -29,7 +40,7 @@ const IDLE = { leastMs: 15_000, leases: 2.5 };
  * @throws {HoldfastError} RESULT_NOT_REACHED, COMMAND_OVERTAKEN or WAIT_TIMED_OUT, with the cause
  */
 export async function awaitResult(
-  context: CommandContext,
+  context: Waiter,
   options: WaitOptions,
   goal: Goal,
   steadyMs = STEADY_MS,
@@ -39,7 +50,7 @@ export async function awaitResult(
   let facts = {};
   let since = { situation: '', ms: 0 };
   const look = async (): Promise<Lines | null> => {
-    const { data: status } = await statusOf(context);
+    const { data: status } = await context.client.call('status', {});
     const all = goal(status);
     const undone = all.find(({ state }) => state === 'overtaken');
     if (undone !== undefined) throw new HoldfastError('COMMAND_OVERTAKEN', { detail: undone.text });
