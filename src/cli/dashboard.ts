@@ -8,16 +8,18 @@ import { overridesOf } from '../config/environment.ts';
 import { loadConfig } from '../config/load.ts';
 import { certificateFor } from '../dashboard/certificate.ts';
 import { AccountEntrance, LinkEntrance } from '../dashboard/entrance.ts';
-import { ROLES, type Role, type User } from '../dashboard/page/roles.ts';
+import { ROLES, type Role, type User, unknownNames } from '../dashboard/page/roles.ts';
 import { hashPassword, PASSWORD_LENGTH, randomSecret } from '../dashboard/password.ts';
 import { Dashboard } from '../dashboard/server.ts';
 import { SettingsFile } from '../dashboard/settings.ts';
 import type { Connect } from '../dashboard/shared-daemon.ts';
 import { HoldfastError, messageOf } from '../lib/error.ts';
+import { nearest } from '../lib/nearest.ts';
 import { textOf } from '../lib/text.ts';
 import { Client, operatorName } from '../operator/api/client.ts';
 import { type CommandContext, interruptible, printResult, usage } from './command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
+import { namesIn } from './inspect/guess-name.ts';
 
 type Place = Readonly<{
   config: string;
@@ -100,6 +102,11 @@ export async function serve(context: CommandContext, place: Place) {
     port: listen.port,
     network: { host: listen.host, certificate },
     grafana: file.read().grafana,
+    members: node.members.map((member) => ({
+      node: member.node,
+      self: member.node === node.node,
+      addresses: member.addresses,
+    })),
     dataDirectory: node.dataDirectory,
     log,
   });
@@ -109,9 +116,14 @@ export async function serve(context: CommandContext, place: Place) {
 }
 
 export async function info(context: CommandContext, place: Place) {
-  const { file, facts, lines } = await prepare(place);
+  const { file, node, facts, lines } = await prepare(place);
   const accounts = file.read().accounts.map(({ password: _, ...user }) => user);
-  return printResult(context, { ...facts, accounts }, [...lines, ...accounts.map(userText)]);
+  const warnings = await nameWarnings(context.socket ?? node.socketPath, accounts);
+  return printResult(context, { ...facts, accounts, warnings }, [
+    ...lines,
+    ...accounts.map(userText),
+    ...warnings.map((warning) => `warning: ${warning}`),
+  ]);
 }
 
 export async function account(context: CommandContext, name: string, options: AccountOptions) {
@@ -144,8 +156,10 @@ export async function account(context: CommandContext, name: string, options: Ac
   file.writeAccounts([...others(), { ...user, password: hash }]);
   const password = keeps || own !== null ? null : random;
   const { facts, lines } = await prepare(options);
-  return printResult(context, { ...facts, ...user, password }, [
+  const warnings = await nameWarnings(context.socket ?? node.socketPath, [user]);
+  return printResult(context, { ...facts, ...user, password, warnings }, [
     userText(user),
+    ...warnings.map((warning) => `warning: ${warning}`),
     ...(password === null ? [] : [`password (shown only now): ${password}`]),
     ...(define.length > 0
       ? [`warning: with "define", ${name} can run any command as root on every node`]
@@ -154,6 +168,24 @@ export async function account(context: CommandContext, name: string, options: Ac
     `other nodes need a copy of ${file.path}`,
     ...(isFirst ? ['next: systemctl enable --now holdfast-dashboard'] : []),
   ]);
+}
+
+/** A role may name a group that is defined later, so an unknown name is no error. */
+async function nameWarnings(
+  socketPath: string,
+  users: readonly User[],
+): Promise<readonly string[]> {
+  if (users.every((user) => unknownNames(user, []).length === 0)) return [];
+  const status = await new Client(socketPath).call('status', {}).catch(() => null);
+  if (status === null) return ['no daemon answers, so the names of the groups were not checked'];
+  const known = namesIn(status.data, 'definitions');
+  return users.flatMap((user) =>
+    unknownNames(user, known).map((name) => {
+      const guess = nearest(name, known);
+      const text = `${user.name} has a role for ${name}, but the cluster has no such group`;
+      return guess === null ? text : `${text}; did you mean ${guess}?`;
+    }),
+  );
 }
 
 async function readPassword(): Promise<string> {

@@ -114,7 +114,7 @@ async function statusDigest({ daemon, user }: Asked) {
 
 /** The digest comes from this very status. One from another request might be newer, and hide a change for good. */
 async function statusWithDigest({ daemon, user }: Asked) {
-  const whole = await daemon.get('status', {});
+  const whole = await daemon.status();
   return { ...visiblePart(whole, user), digest: digestFor(user, digestOf(whole)) };
 }
 

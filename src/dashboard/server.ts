@@ -21,6 +21,7 @@ import { pace, socketOf } from '../operator/server/paced-connection.ts';
 import { assetAt } from './assets.ts';
 import type { Certificate } from './certificate.ts';
 import type { Entrance } from './entrance.ts';
+import type { KnownMember } from './page/other-nodes.ts';
 import { answer, maySee } from './routes.ts';
 import { type Connect, SharedDaemon } from './shared-daemon.ts';
 
@@ -35,6 +36,8 @@ export type DashboardOptions = {
   readonly dataDirectory: string | null;
   /** The page links to this address. */
   readonly grafana?: string | undefined;
+  /** The members in the node's file. The page links to them if the daemon has never answered. */
+  readonly members?: readonly KnownMember[];
   readonly log: (line: string) => void;
 };
 
@@ -68,7 +71,7 @@ export class Dashboard {
   constructor(options: DashboardOptions) {
     const { connect, network } = options;
     this.#options = options;
-    this.#daemon = new SharedDaemon(connect);
+    this.#daemon = new SharedDaemon(connect, options.members);
     this.#server = network
       ? https.createServer({ ...TIMEOUTS, ...TLS, ...network.certificate })
       : http.createServer(TIMEOUTS);
@@ -130,6 +133,8 @@ export class Dashboard {
         return reply({ data: user });
       case 'GET /v1/grafana':
         return reply({ data: this.#options.grafana ?? null });
+      case 'GET /v1/known-members':
+        return reply({ data: this.#daemon.knownMembers });
       case 'GET /v1/events':
         return this.#watch(response, session, user.name);
       case 'POST /sign-out':

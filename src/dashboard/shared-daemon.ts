@@ -9,11 +9,13 @@ import type {
   Answer,
   AnswerOf,
   ClusterEvent,
+  ClusterStatus,
   InputOf,
   OperationName,
   QuestionName,
   WatchedEvent,
 } from '../operator/api/operator.ts';
+import type { KnownMember } from './page/other-nodes.ts';
 
 /** `name` and `reason` go into the history. */
 export type Author = Readonly<{ name: string; reason: string }>;
@@ -33,9 +35,27 @@ export class SharedDaemon {
   readonly #stop = new AbortController();
   #orders: readonly Readonly<{ name: string; atMs: number }>[] = [];
   #subscription: Promise<void> | null = null;
+  #members: readonly KnownMember[];
 
-  constructor(connect: Connect) {
+  /** `members` are those of the node's file. They count until the daemon has answered. */
+  constructor(connect: Connect, members: readonly KnownMember[] = []) {
     this.#connect = connect;
+    this.#members = members;
+  }
+
+  /** The members in the last status, for a page that is loaded while the daemon is down. */
+  get knownMembers(): readonly KnownMember[] {
+    return this.#members;
+  }
+
+  async status(): Promise<Answer<ClusterStatus>> {
+    const answer = await this.get('status', {});
+    this.#members = answer.data.members.map(({ node, self, addresses }) => ({
+      node,
+      self,
+      addresses,
+    }));
+    return answer;
   }
 
   /** `input` must be a constant, or a browser could avoid the sharing. */

@@ -37,7 +37,7 @@ async function reachesDaemon([route, , , body]: Row, role: Role, group: string):
   const reached = new Error('the daemon was asked');
   const ask = () => Promise.reject(reached);
   const user = { name: 'ann', look: [], move: [], define: [], [role]: [group] };
-  const asked = { daemon: { get: ask, post: ask }, user, body } as unknown as Asked;
+  const asked = { daemon: { get: ask, post: ask, status: ask }, user, body } as unknown as Asked;
   try {
     await answer(method, path, asked);
   } catch (error) {

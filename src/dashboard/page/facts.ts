@@ -8,6 +8,7 @@ import type {
   Timeline,
 } from '../../operator/api/operator.ts';
 import { ask } from './daemon.ts';
+import type { KnownMember } from './other-nodes.ts';
 import type { User } from './roles.ts';
 
 export type Facts = Readonly<{
@@ -51,6 +52,17 @@ async function reload(old: Facts | null): Promise<Facts> {
     old?.grafana ?? ask<string | null>('/v1/grafana'),
   ]);
   return { atMs, loadedMs: atMs, user, grafana, status, history, timelines };
+}
+
+/** What the dashboard can tell without its daemon. */
+export type Bearings = Readonly<{ user: User; members: readonly KnownMember[] }>;
+
+/** Null: the dashboard does not answer either, or the session has ended. */
+export async function loadBearings(): Promise<Bearings | null> {
+  return await Promise.all([ask<User>('/v1/user'), ask<KnownMember[]>('/v1/known-members')]).then(
+    ([user, members]) => ({ user: user.data, members: members.data }),
+    () => null,
+  );
 }
 
 /** Takes a second if a node is dead, so the status does not wait for it. Old figures would mislead. */

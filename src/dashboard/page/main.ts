@@ -5,18 +5,18 @@
 
 import { messageOf } from '../../lib/error.ts';
 import type { LatencyStatus } from '../../operator/api/operator.ts';
-import { follow, signIn } from './daemon.ts';
+import { follow, signIn, signOut } from './daemon.ts';
 import { tell } from './dialog.ts';
-import { byId, h, show, showInSight } from './dom.ts';
-import { type Facts, loadFacts, loadLatencies } from './facts.ts';
+import { byId, type Child, h, show, showInSight } from './dom.ts';
+import { type Bearings, type Facts, loadBearings, loadFacts, loadLatencies } from './facts.ts';
 import { act } from './orders.ts';
 import { followTheme } from './theme.ts';
 import { groupsView } from './view-groups.ts';
 import { grafanaView, historyView } from './view-history.ts';
-import { lostHeadline, lostView, wayOut } from './view-lost.ts';
+import { lostHeadline, lostView, noMajorityView, unknownHeadline } from './view-lost.ts';
 import { nodesView } from './view-nodes.ts';
 import { ownerRows } from './view-owners.ts';
-import { alertsView, headline, lastView } from './view-verdict.ts';
+import { alertsView, type Headline, headline, lastView } from './view-verdict.ts';
 import { volumesView } from './view-volumes.ts';
 
 const EVERY_MS = 1_000;
@@ -25,6 +25,8 @@ const SETTLE_MS = 80;
 const SIGNED_OUT = ['SIGN_IN_NEEDED', 'DASHBOARD_LINK'];
 
 let facts: Facts | null = null;
+/** Stands in for the facts if the daemon was down when the page was loaded. */
+let bearings: Bearings | null = null;
 let latencies: readonly LatencyStatus[] = [];
 let trouble: Error | null = null;
 let events: AbortController | null = null;
@@ -32,37 +34,46 @@ let isLoading = false;
 /** The open groups and volumes, each with the epoch or generation of its chart. '' means the newest. */
 const opened = new Map<string, string>();
 
+/** The heading, and below it what to do if this node cannot tell the state. */
+function verdictView(lostForMs: number): readonly [Headline, readonly Child[]] {
+  if (facts === null)
+    return [
+      unknownHeadline(bearings, trouble),
+      bearings && trouble ? lostView(bearings.members, trouble) : [],
+    ];
+  const { data } = facts.status;
+  if (trouble !== null) return [lostHeadline(facts, lostForMs), lostView(data.members, trouble)];
+  return [headline(facts), data.quorate ? [] : noMajorityView(data)];
+}
+
 function draw(): void {
   const asksPassword = trouble?.name === 'SIGN_IN_NEEDED';
-  const lost = facts && trouble && { facts, trouble, forMs: Math.max(1, Date.now() - facts.atMs) };
-  const { tone, title, text } = lost
-    ? lostHeadline(lost.facts, lost.forMs)
-    : headline(facts, trouble);
+  const lostForMs = facts && trouble ? Math.max(1, Date.now() - facts.atMs) : 0;
+  const [{ tone, title, text }, way] = verdictView(lostForMs);
   byId('sign-in').hidden = !asksPassword;
   byId('verdict').hidden = asksPassword;
   byId('verdict').className = tone;
-  const inquorate = facts === null || facts.status.data.quorate ? [] : [wayOut(facts)];
-  const way = lost ? lostView(lost.facts, lost.trouble) : inquorate;
   show(byId('verdict'), h('h2', {}, title), h('p', {}, text), ...way);
   document.title = `${asksPassword ? 'Sign in' : title} · Holdfast`;
   byId('cluster').hidden = facts === null || SIGNED_OUT.includes(trouble?.name ?? '');
   // Old facts must not look like the present.
-  byId('cluster').classList.toggle('outdated', lost !== null);
-  byId('account').hidden = facts === null || location.protocol !== 'https:';
+  byId('cluster').classList.toggle('outdated', lostForMs > 0);
+  const user = (facts ?? bearings)?.user;
+  byId('account').hidden = user === undefined || location.protocol !== 'https:';
+  show(byId('user'), user?.name ?? '');
   if (facts === null) return;
   show(byId('cluster-name'), facts.status.clusterId);
-  show(byId('user'), facts.user.name);
   show(byId('dangers'), alertsView(facts));
   show(byId('last'), ...lastView(facts));
   show(byId('groups'), ...groupsView(facts, opened));
   byId('owners-section').hidden = facts.status.data.groups.length === 0;
-  show(byId('owners'), ...ownerRows(facts, lost?.forMs ?? 0).map(({ view }) => view()));
+  show(byId('owners'), ...ownerRows(facts, lostForMs).map(({ view }) => view()));
   byId('volumes-section').hidden = !facts.status.data.volumes?.length;
   show(byId('volumes'), ...volumesView(facts, opened));
   drawNodes(facts);
   show(byId('history'), historyView(facts.history.data, null));
   show(byId('grafana'), grafanaView(facts.grafana.data));
-  if (lost) disableRequests();
+  if (lostForMs > 0) disableRequests();
 }
 
 function drawNodes(shown: Facts): void {
@@ -89,8 +100,10 @@ async function refresh(): Promise<void> {
     trouble = null;
   } catch (error) {
     trouble = error as Error;
+    const isSignedOut = SIGNED_OUT.includes(trouble.name);
     // A reload leaves nothing of the ended session in the page.
-    if (facts !== null && SIGNED_OUT.includes(trouble.name)) location.reload();
+    if (isSignedOut && (facts ?? bearings) !== null) location.reload();
+    if (!isSignedOut && facts === null) bearings ??= await loadBearings();
   }
   isLoading = false;
   if (facts !== null && trouble === null && facts.status === drawn) {
@@ -117,6 +130,8 @@ async function listen(): Promise<void> {
 
 function clicked({ target }: Event): void {
   const data = (target as Element).closest<HTMLElement>('button[data-action]')?.dataset;
+  // It needs no daemon, and the browser forgets the session even if the dashboard does not answer.
+  if (data?.['action'] === 'sign-out') return void signOut().finally(() => location.reload());
   if (data === undefined || facts === null) return;
   const { action, group = '' } = data;
   if (action !== 'open')

@@ -1,7 +1,7 @@
 /** The actions of the buttons: the question before each order, and the request that it sends. */
 import { isProblemCode, problem } from '../../lib/error.ts';
 import type { ClusterStatus, Explanation } from '../../operator/api/operator.ts';
-import { ask, order, signOut } from './daemon.ts';
+import { ask, order } from './daemon.ts';
 import { confirmOrder, explain, tell } from './dialog.ts';
 import { byId, h, show } from './dom.ts';
 import type { Facts } from './facts.ts';
@@ -49,8 +49,6 @@ export async function act(
       return await output(status.data, group);
     case 'edit':
       return await edit(group);
-    case 'sign-out':
-      return await signOut();
   }
 }
 

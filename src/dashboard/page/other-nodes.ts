@@ -1,7 +1,8 @@
 /** Where to find the dashboards of the other nodes. It uses no DOM, so its tests need no browser. */
 import type { MemberStatus } from '../../operator/api/operator.ts';
 
-type Member = Pick<MemberStatus, 'node' | 'self' | 'state' | 'addresses'>;
+export type KnownMember = Pick<MemberStatus, 'node' | 'self' | 'addresses'>;
+type Member = KnownMember & Partial<Pick<MemberStatus, 'state'>>;
 
 /** `href` is null if this page is that of `holdfast dashboard`, which no other machine can reach. */
 export type OtherNode = Readonly<{ node: string; href: string | null }>;

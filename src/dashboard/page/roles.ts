@@ -14,3 +14,9 @@ export function may(user: User, role: Role, group: string): boolean {
   const enough = ROLES.slice(ROLES.indexOf(role));
   return enough.some((granted) => user[granted].includes(group) || user[granted].includes(ALL));
 }
+
+/** The names in the user's roles that are not among the `known` groups and volumes. */
+export function unknownNames(user: User, known: readonly string[]): readonly string[] {
+  const named = new Set(ROLES.flatMap((role) => user[role]));
+  return [...named].filter((name) => name !== ALL && !known.includes(name));
+}

@@ -6,7 +6,7 @@ import { servesClients } from '../../operator/explain/problem-line.ts';
 import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
 import type { Facts } from './facts.ts';
 import { refusalOfMove, refusalOfOrders } from './offers.ts';
-import { may } from './roles.ts';
+import { ALL, may } from './roles.ts';
 import { failoverView } from './view-failover.ts';
 import { historyView } from './view-history.ts';
 
@@ -34,6 +34,8 @@ const BACK_TO_SERVICE = {
 /** The order never depends on the state, so no button moves away under the pointer. */
 export function groupsView(facts: Facts, opened: ReadonlyMap<string, string>): readonly Child[] {
   const { groups } = facts.status.data;
+  if (groups.length === 0 && !may(facts.user, 'look', ALL))
+    return [h('p', {}, 'No group that your account may see.')];
   if (groups.length === 0)
     return [h('p', {}, 'No groups. Define one with holdfast apply -f FILE.')];
   return groups.map((status) => {

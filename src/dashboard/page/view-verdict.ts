@@ -9,17 +9,14 @@ import { problemText, servesClients } from '../../operator/explain/problem-line.
 import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
 import type { Facts } from './facts.ts';
 import { ALL, may } from './roles.ts';
-import { headingText } from './words.ts';
+import { headingText, unknownNamesText } from './words.ts';
 
-type Headline = Readonly<{ tone: Tone; title: string; text: string }>;
+export type Headline = Readonly<{ tone: Tone; title: string; text: string }>;
 
 const TONES = { ok: 'good', warning: 'warn', critical: 'bad' } as const;
 const MOST_ALERTS = 8;
 
-export function headline(facts: Facts | null, trouble: Error | null): Headline {
-  if (facts === null) {
-    return { tone: 'unknown', title: 'The state is unknown', text: trouble?.message ?? '' };
-  }
+export function headline(facts: Facts): Headline {
   const { verdict, groups, volumes = [], members, node, quorate } = facts.status.data;
   const alive = members.filter(({ state }) => state === 'alive').length;
   const { length } = verdict.dangers;
@@ -32,13 +29,14 @@ export function headline(facts: Facts | null, trouble: Error | null): Headline {
     `${alive} of ${members.length} nodes alive`,
   ];
   const stale = `${node} cannot reach a majority. This page may be out of date, and other nodes may still serve.`;
+  const counts = parts.map((part) => part.replaceAll(' ', '\u00a0')).join(' · ');
+  // A node without a majority may not know of a group yet.
+  const unknown = quorate ? unknownNamesText(facts.status.data, facts.user) : '';
+  const seesNothing = unknown !== '' && groups.length + volumes.length === 0;
   return {
-    tone: TONES[verdict.level],
+    tone: seesNothing && verdict.level === 'ok' ? 'warn' : TONES[verdict.level],
     title: headingText(facts.status.data, may(facts.user, 'look', ALL)),
-    text:
-      facts.status.stale || !quorate
-        ? stale
-        : parts.map((part) => part.replaceAll(' ', '\u00a0')).join(' · '),
+    text: facts.status.stale || !quorate ? stale : [counts, unknown].join('\n').trim(),
   };
 }
 

@@ -1,5 +1,6 @@
 /** Words the heading. It uses no DOM, so its tests need no browser. */
 import type { Alert, ClusterStatus } from '../../operator/api/operator.ts';
+import { type User, unknownNames } from './roles.ts';
 
 const MOST_SUBJECTS = 3;
 
@@ -19,9 +20,19 @@ export function headingText(status: ClusterStatus, seesAll: boolean): string {
   );
   if (verdict.dangers.length > 0 && quorate && !isOutage)
     return `Needs attention: ${subjectsText(verdict.dangers)}`;
+  if (quorate && !seesAll && groups.length + volumes.length === 0)
+    return 'Your account has no groups';
   if (verdict.served === 'served')
     return seesAll ? 'Everything is served' : 'Your groups are served';
   return verdict.served.replace(/^./, (first) => first.toUpperCase());
+}
+
+/** Empty unless a role of the user names a group that does not exist. */
+export function unknownNamesText({ groups, volumes = [] }: ClusterStatus, user: User): string {
+  const known = [...groups.map(({ group }) => group), ...volumes.map(({ volume }) => volume)];
+  const names = unknownNames(user, known);
+  if (names.length === 0) return '';
+  return `Your account has a role for ${names.join(', ')}, but the cluster has no such group. An administrator can correct that with holdfast dashboard account.`;
 }
 
 function subjectsText(alerts: readonly Alert[]): string {

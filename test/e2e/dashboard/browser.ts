@@ -5,10 +5,13 @@ import { type Browser, chromium, type Page } from 'playwright-core';
 import { BROWSER } from '../../tools/sandbox/needs.ts';
 import { provide } from '../../tools/sandbox/packages.ts';
 
-export async function launch(): Promise<Browser> {
+export const CHROMIUM = '/usr/bin/chromium';
+
+/** `executablePath` may be a script that runs `CHROMIUM`. */
+export async function launch(executablePath = CHROMIUM): Promise<Browser> {
   provide(BROWSER);
   return await chromium.launch({
-    executablePath: '/usr/bin/chromium',
+    executablePath,
     args: [
       '--headless',
       '--no-sandbox',

@@ -7,6 +7,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
+import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { EXIT } from '../../../src/cli/exit-codes.ts';
 import { type EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../../tools/demo/embedded-cluster.ts';
@@ -67,7 +68,7 @@ test('a program that fails everywhere is one line of status, and why has the det
   expect(why).not.toContain('RESOURCE');
 });
 
-test('the dashboard shows that line once', async () => {
+async function openDashboard(): Promise<Page> {
   const argv = [HOLDFAST, '--socket', cluster.config.socketOf('node2'), 'dashboard', '--json'];
   const served = spawn(process.execPath, argv, {
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -80,6 +81,11 @@ test('the dashboard shows that line once', async () => {
   const page = await browser.newPage();
   page.setDefaultTimeout(PATIENCE_MS);
   await page.goto(JSON.parse(line).link);
+  return page;
+}
+
+test('the dashboard shows that line once', async () => {
+  const page = await openDashboard();
   await page.getByRole('heading', { name: 'Not served: web' }).waitFor();
   await page
     .locator('#dangers')
@@ -144,4 +150,10 @@ test('a node without quorum fails the check', async () => {
       status: 2,
       stdout: expect.stringContaining('HOLDFAST CRITICAL - no majority: 1 of 3 voters reached'),
     });
+});
+
+test('its own dashboard gives the remedy, and sends nobody to the dead nodes', async () => {
+  const page = await openDashboard();
+  expect(await page.locator('#remedy').textContent()).toContain('bring back members');
+  expect(await page.locator('#verdict').textContent()).not.toContain('holdfast dashboard');
 });

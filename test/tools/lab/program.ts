@@ -6,6 +6,7 @@
 import { createHash, randomUUID } from 'node:crypto';
 import {
   existsSync,
+  globSync,
   mkdirSync,
   mkdtempDisposableSync,
   readdirSync,
@@ -105,8 +106,9 @@ async function build(options: Pick<Bundle, 'plugins' | 'source'>): Promise<strin
   mkdirSync(programs, { recursive: true });
   await bundle({ version: packageVersion(), outDirectory: building, ...options });
   const hash = createHash('sha256');
-  // `holdfast.js` names its parts by their hashes.
-  for (const file of ['holdfast.js', 'guardian.js', 'unmounter.js'])
+  // `holdfast.js` names its parts by their hashes, but not the files of the dashboard's page.
+  const page = globSync('web/**/*.{ts,css,html}', { cwd: building }).sort();
+  for (const file of ['holdfast.js', 'guardian.js', 'unmounter.js', ...page])
     hash.update(readFileSync(join(building, file)));
   const directory = join(programs, hash.digest('hex').slice(0, 16));
   if (existsSync(directory)) rmSync(building, { recursive: true });
