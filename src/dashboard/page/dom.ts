@@ -15,7 +15,7 @@ export function h(tag: string, attributes: Attributes, ...children: readonly Chi
   return element;
 }
 
-export type Tone = 'good' | 'warn' | 'bad' | 'off' | 'unknown';
+export type Tone = 'good' | 'warn' | 'bad' | 'off' | 'planned' | 'unknown';
 
 /** A state in words, after a coloured sign. */
 export const mark = (tone: Tone, text: string) => h('span', { class: `mark ${tone}` }, text);

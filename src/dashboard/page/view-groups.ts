@@ -1,8 +1,8 @@
 /** One line for each group. An open group also shows its resources, its measured times and its log. */
-import type { GroupStatus, MirrorStatus } from '../../operator/api/operator.ts';
+import type { ClusterStatus, GroupStatus, MirrorStatus } from '../../operator/api/operator.ts';
 import { estimateText, servedSinceText } from '../../operator/explain/entry.ts';
 import { mirrorText, STEADY_LAG } from '../../operator/explain/mirror-text.ts';
-import { servesClients } from '../../operator/explain/problem-line.ts';
+import { isOnItsWay, servesClients } from '../../operator/explain/problem-line.ts';
 import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
 import type { Facts } from './facts.ts';
 import { refusalOfMove, refusalOfOrders } from './offers.ts';
@@ -39,10 +39,9 @@ export function groupsView(facts: Facts, opened: ReadonlyMap<string, string>): r
   if (groups.length === 0)
     return [h('p', {}, 'No groups. Define one with holdfast apply -f FILE.')];
   return groups.map((status) => {
-    const { group, served, owner, mode, why, upTo } = status;
+    const { group, owner, mode, why, upTo } = status;
     const epoch = opened.get(group);
     const button = buttonsFor('group', group);
-    const down = mark(mode === 'standby' || upTo?.isUp ? 'off' : 'bad', 'not served');
     const reach = upTo?.isUp ? `, up to ${upTo.resource} on ${owner}` : '';
     const refusal = refusalOfOrders(facts.status.data);
     const next =
@@ -59,7 +58,7 @@ export function groupsView(facts: Facts, opened: ReadonlyMap<string, string>): r
       { online: wait, standby: 'stopped', maintenance: `in maintenance${reach}` }[mode],
     ];
     return foldedLine(group, {
-      state: served ? mark('good', `served by ${owner}`) : down,
+      state: stateMark(status, facts.status.data),
       note: notes.filter(Boolean).join(' · '),
       below: (status.mirrors ?? []).map(mirrorLine),
       place: status.resources.flatMap(({ address }) => address ?? []).join(', '),
@@ -67,6 +66,17 @@ export function groupsView(facts: Facts, opened: ReadonlyMap<string, string>): r
       inside: epoch === undefined ? null : insideView(facts, status, epoch),
     });
   });
+}
+
+function stateMark(status: GroupStatus, cluster: ClusterStatus): Child {
+  const { served, owner, mode, upTo, stalled } = status;
+  if (stalled !== undefined) return mark('bad', `waits for its ${stalled} on ${owner}`);
+  if (served) return mark('good', `served by ${owner}`);
+  if (!cluster.quorate) return mark('unknown', 'state unknown');
+  if ([mode, cluster.mode].includes('standby') || upTo?.isUp) return mark('off', 'not served');
+  return isOnItsWay(status, cluster.members)
+    ? mark('planned', 'planned interruption')
+    : mark('bad', 'not served');
 }
 
 function mirrorLine(mirror: MirrorStatus): Child {

@@ -9,7 +9,7 @@ import { problemText, servesClients } from '../../operator/explain/problem-line.
 import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
 import type { Facts } from './facts.ts';
 import { ALL, may } from './roles.ts';
-import { headingText, unknownNamesText } from './words.ts';
+import { headingText, isPlannedInterruption, plannedOnly, unknownNamesText } from './words.ts';
 
 export type Headline = Readonly<{ tone: Tone; title: string; text: string }>;
 
@@ -19,7 +19,7 @@ const MOST_ALERTS = 8;
 export function headline(facts: Facts): Headline {
   const { verdict, groups, volumes = [], members, node, quorate } = facts.status.data;
   const alive = members.filter(({ state }) => state === 'alive').length;
-  const { length } = verdict.dangers;
+  const { length } = verdict.dangers.filter((alert) => !isPlannedInterruption(alert));
   const parts = [
     ...(length === 0 ? [] : [length === 1 ? '1 alert' : `${length} alerts`]),
     `${groups.filter(servesClients).length} of ${groups.length} groups served`,
@@ -33,22 +33,28 @@ export function headline(facts: Facts): Headline {
   // A node without a majority may not know of a group yet.
   const unknown = quorate ? unknownNamesText(facts.status.data, facts.user) : '';
   const seesNothing = unknown !== '' && groups.length + volumes.length === 0;
+  const level = seesNothing && verdict.level === 'ok' ? 'warning' : verdict.level;
   return {
-    tone: seesNothing && verdict.level === 'ok' ? 'warn' : TONES[verdict.level],
+    tone: plannedOnly(verdict.dangers).length > 0 ? 'planned' : TONES[level],
     title: headingText(facts.status.data, may(facts.user, 'look', ALL)),
     text: facts.status.stale || !quorate ? stale : [counts, unknown].join('\n').trim(),
   };
 }
 
+const rankOf = (alert: Alert): number =>
+  alert.level === 'warning' ? 2 : Number(isPlannedInterruption(alert));
+
 export function alertsView({ status }: Facts): Child {
-  const { dangers } = status.data.verdict;
+  // A failure must not hide behind the many planned moves of a node that goes into standby.
+  const dangers = status.data.verdict.dangers.toSorted((a, b) => rankOf(a) - rankOf(b));
   if (dangers.length === 0) return h('p', {}, mark('good', 'There are no alerts.'));
   const items = dangers.slice(0, MOST_ALERTS).map((alert) => {
     const { level, command } = alert;
+    const tone = isPlannedInterruption(alert) ? 'planned' : TONES[level];
     return h(
       'li',
       {},
-      h('div', {}, mark(TONES[level], problemText(alert)), h('code', {}, command)),
+      h('div', {}, mark(tone, problemText(alert)), h('code', {}, command)),
       whyButton(alert),
     );
   });

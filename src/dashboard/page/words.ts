@@ -10,6 +10,8 @@ const MOST_SUBJECTS = 3;
  */
 export function headingText(status: ClusterStatus, seesAll: boolean): string {
   const { verdict, quorate, groups, volumes = [] } = status;
+  const planned = quorate ? plannedOnly(verdict.dangers) : [];
+  if (planned.length > 0) return `Planned interruption: ${subjectsText(planned)}`;
   const down = new Set([
     ...groups.flatMap(({ group, served }) => (served ? [] : group)),
     ...volumes.flatMap(({ volume, served }) => (served ? [] : volume)),
@@ -25,6 +27,16 @@ export function headingText(status: ClusterStatus, seesAll: boolean): string {
   if (verdict.served === 'served')
     return seesAll ? 'Everything is served' : 'Your groups are served';
   return verdict.served.replace(/^./, (first) => first.toUpperCase());
+}
+
+/** The group is down because somebody has ordered that, and nothing has gone wrong so far. */
+export const isPlannedInterruption = ({ level, isPlanned }: Alert): boolean =>
+  level === 'critical' && isPlanned === true;
+
+/** The planned interruptions, unless another alert is critical. */
+export function plannedOnly(alerts: readonly Alert[]): readonly Alert[] {
+  const critical = alerts.filter(({ level }) => level === 'critical');
+  return critical.every(isPlannedInterruption) ? critical : [];
 }
 
 /** Empty unless a role of the user names a group that does not exist. */
