@@ -56,7 +56,7 @@ import { HelloFrames } from './linux/network/hello-frames.ts';
 import { KernelClients } from './linux/network/kernel-clients.ts';
 import { type NameLookup, resolveHost } from './linux/network/name-lookup.ts';
 import { refuseLoopbackNames } from './linux/network/own-name.ts';
-import { cutLogs, sweepLogs } from './linux/process/program-log.ts';
+import { LogKeeper } from './linux/process/log-keeper.ts';
 import { isIdle } from './linux/thread-pool.ts';
 import { hostNamesOf } from './mesh/address.ts';
 import { loadIdentity } from './mesh/identity.ts';
@@ -269,8 +269,12 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
     summary: () => serviceSummary(driver),
     leaseMs: () => longestLeaseMs(driver, clock.now()),
   });
-  // A replica without a majority may lack a group, so only a committed deletion counts.
-  const stopSweeping = sweepLogs(output, (group) => !driver.replica.state.deleted.includes(group));
+  const logKeeper = new LogKeeper({
+    clock,
+    directory: output,
+    // A replica without a majority may lack a group, so only a committed deletion counts.
+    isWanted: (group) => !driver.replica.state.deleted.includes(group),
+  });
   logger.info('starting', { node, clusterId, host: hostname(), incarnation, version });
   await lifecycle.start([
     {
@@ -305,12 +309,12 @@ export async function startDaemon(options: DaemonOptions): Promise<RunningDaemon
       start: () =>
         log.keepReserve({
           changed: (problem) => runtime.post({ kind: 'log-problem', problem }),
-          freeUpSpace: (freeBytes) => cutLogs(output, freeBytes),
+          freeUpSpace: (freeBytes) => logKeeper.freeUpSpace(freeBytes),
         }),
     },
     { name: 'large pings', start: () => mtu.start(), stop: () => mtu.stop() },
     { name: 'own files', start: () => ownFiles.start(), stop: () => ownFiles.stop() },
-    { name: 'logs of deleted groups', stop: stopSweeping },
+    { name: 'output of programs', start: () => logKeeper.start(), stop: () => logKeeper.stop() },
     { name: 'signs of life', start: () => systemd.start(), stop: () => systemd.stop() },
     { name: 'mesh', start: () => mesh.start(), stop: () => mesh.stop() },
     { name: 'leadership', stop: () => handLeadershipOver(runtime) },

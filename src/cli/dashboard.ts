@@ -44,21 +44,15 @@ function connectTo(socketPath: string): Connect {
 
 /** @throws {HoldfastError} PORT_IN_USE, LISTEN_FAILED; DAEMON_UNREACHABLE when no daemon answers at the beginning. */
 export async function local(context: CommandContext, options: Place & { port: number }) {
-  const { port, config } = options;
+  const { port } = options;
   const { socketPath } = context.client;
   // Fail now if no daemon answers, instead of serving an empty page.
   const { clusterId, answeredBy } = await context.client.call('status', {});
-  // Only the output of programs needs the file, and not every operator may read it.
-  const node = await loadConfig(config, { node: answeredBy }).catch(() => null);
-  const directory =
-    options.dataDirectory ?? (node?.socketPath === socketPath && node.dataDirectory);
-  const dataDirectory = directory && existsSync(join(directory, 'output')) ? directory : null;
   const entrance = new LinkEntrance(operatorName(), await roleOf(context.client));
   const page = new Dashboard({
     connect: connectTo(socketPath),
     entrance,
     port,
-    dataDirectory,
     log,
   });
   const link = `http://127.0.0.1:${await page.start()}/?token=${entrance.token}`;
@@ -107,7 +101,6 @@ export async function serve(context: CommandContext, place: Place) {
       self: member.node === node.node,
       addresses: member.addresses,
     })),
-    dataDirectory: node.dataDirectory,
     log,
   });
   await page.start();

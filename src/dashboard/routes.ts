@@ -6,7 +6,6 @@
  */
 
 import { createHmac, randomBytes } from 'node:crypto';
-import { join } from 'node:path';
 import { Document } from 'yaml';
 import { z } from 'zod';
 import { revisionSchema } from '../cluster/definition.ts';
@@ -18,8 +17,8 @@ import { checkGroupsFile } from '../config/groups-file.ts';
 import { shown } from '../config/shown.ts';
 import { changedValues } from '../config/written.ts';
 import { yamlText } from '../config/yaml-text.ts';
-import { HoldfastError } from '../lib/error.ts';
-import { tailOf } from '../linux/process/program-log.ts';
+import { cleanText } from '../lib/clean-text.ts';
+import { HoldfastError, hasCode } from '../lib/error.ts';
 import { narrowed } from '../operator/api/alerts.ts';
 import type { Answer, ClusterEvent, ClusterStatus } from '../operator/api/operator.ts';
 import { REQUESTS } from '../operator/api/requests.ts';
@@ -27,7 +26,6 @@ import { digestOf } from '../operator/api/status-digest.ts';
 import { whyGroup, whyNode } from '../operator/explain/why.ts';
 import { whyVolume } from '../operator/explain/why-volume.ts';
 import { badRequest, checked } from '../operator/server/http.ts';
-import { homeOf } from '../resources/programs/process-home.ts';
 import { ALL, may, type Role, type User } from './page/roles.ts';
 import type { Author, SharedDaemon } from './shared-daemon.ts';
 
@@ -38,8 +36,6 @@ type Asked = Readonly<{
   /** The group or the node in the path. */
   name: string;
   body: unknown;
-  /** Null: this process cannot read it. */
-  dataDirectory: string | null;
 }>;
 
 /** `role` is needed for the group in the path. With null, `run` itself filters or checks. */
@@ -69,7 +65,6 @@ const ROUTES: Readonly<Record<string, Route>> = {
 };
 
 const NAME = /(?<=^\/v1\/(?:groups|volumes|members)\/)\w[\w.-]{0,63}(?=\/)/;
-const OUTPUT_BYTES = 4_096;
 const DIGEST_KEY = randomBytes(32);
 
 /** @throws {HoldfastError} UNKNOWN_ROUTE, ROLE_MISSING, BAD_REQUEST, or the daemon's refusal */
@@ -159,20 +154,30 @@ async function why(asked: Asked, explain: typeof whyGroup) {
   return { ...now, data };
 }
 
-/** The end of each resource's log on this node. The names in the path come from the daemon. */
+/** The end of each resource's output on the owner, and on the previous one, which may say why the group has moved. */
 async function output(asked: Asked) {
-  const {
-    clusterId,
-    data: { node, groups },
-  } = await status(asked);
-  const { dataDirectory, name: group } = asked;
-  if (dataDirectory === null) return { data: null };
-  const resources = groups.find((candidate) => candidate.group === group)?.resources ?? [];
-  const tails = resources.map(async ({ resource }) => {
-    const { log } = homeOf({ name: resource, clusterId, node, group });
-    return { resource, text: await tailOf(join(dataDirectory, 'output', log), 0, OUTPUT_BYTES) };
-  });
-  return { data: (await Promise.all(tails)).filter(({ text }) => text !== '') };
+  const { daemon, name: group } = asked;
+  const found = (await status(asked)).data.groups.find((candidate) => candidate.group === group);
+  if (found === undefined) throw new HoldfastError('UNKNOWN_GROUP', { group });
+  const tailsOn = async (node: string) => {
+    const tails = [];
+    // One after the other, because a node answers only a few questions at once.
+    for (const { resource } of found.resources) {
+      const { text } = (await daemon.get('output', { group, node, resource })).data;
+      if (text !== '') tails.push({ resource, text: cleanText(text) });
+    }
+    return tails;
+  };
+  const unanswered = (error: unknown) => {
+    if (hasCode(error, 'NODE_UNANSWERED') || hasCode(error, 'UNKNOWN_NODE')) return null;
+    throw error;
+  };
+  const nodes = [...new Set([found.owner, found.previousOwner])].filter((node) => node !== null);
+  const outputs = nodes.map(async (node) => ({
+    node,
+    tails: await tailsOn(node).catch(unanswered),
+  }));
+  return { data: await Promise.all(outputs) };
 }
 
 function move({ daemon, name, body, author }: Asked) {

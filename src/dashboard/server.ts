@@ -32,8 +32,6 @@ export type DashboardOptions = {
   readonly port: number;
   /** Missing: plain HTTP on 127.0.0.1. */
   readonly network?: { readonly host: string; readonly certificate: Certificate };
-  /** Holds the output of programs. Null: this process cannot read it. */
-  readonly dataDirectory: string | null;
   /** The page links to this address. */
   readonly grafana?: string | undefined;
   /** The members in the node's file. The page links to them if the daemon has never answered. */
@@ -114,7 +112,7 @@ export class Dashboard {
   }
 
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { entrance, network, dataDirectory } = this.#options;
+    const { entrance, network } = this.#options;
     const { method = '', url = '', headers } = request;
     const [path = ''] = url.split('?');
     const source = sourceOf(socketOf(request).remoteAddress);
@@ -144,7 +142,7 @@ export class Dashboard {
     const body = method === 'POST' ? await readBody(request, LIMITS.dashboardBytes) : undefined;
     const reason = querystring.unescape(String(headers['x-holdfast-reason'] ?? ''));
     const author = { name: network ? `${user.name}@dashboard` : user.name, reason };
-    reply(await answer(method, path, { daemon: this.#daemon, user, author, body, dataDirectory }));
+    reply(await answer(method, path, { daemon: this.#daemon, user, author, body }));
   }
 
   /** Refuses orders from other pages. Without TLS it also refuses other host names, against DNS rebinding. */

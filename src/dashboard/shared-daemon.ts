@@ -58,8 +58,11 @@ export class SharedDaemon {
     return answer;
   }
 
-  /** `input` must be a constant, or a browser could avoid the sharing. */
-  get<Name extends QuestionName>(name: Name, input: InputOf<Name>): Promise<AnswerOf<Name>> {
+  /** A browser must not choose `input` freely, or it could avoid the sharing. */
+  get<Name extends QuestionName | 'output'>(
+    name: Name,
+    input: InputOf<Name>,
+  ): Promise<AnswerOf<Name>> {
     const key = JSON.stringify([name, input]);
     const forget = () => setTimeout(() => this.#answers.delete(key), SHARED_MS).unref();
     const answer = this.#answers.get(key) ?? this.#connect().call(name, input).finally(forget);

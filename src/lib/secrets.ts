@@ -5,6 +5,7 @@
  * It finds only exact copies, and what a server quotes from settings that it cannot parse.
  * It does not find a secret that the program has encoded or shortened.
  */
+import { withoutEscapes } from './clean-text.ts';
 
 export const HIDDEN = '(hidden)';
 
@@ -66,5 +67,5 @@ export function hideValues(output: string, given: Readonly<Record<string, string
   const values = Object.entries(given).flatMap(([name, value]) =>
     OWN_VARIABLE.test(name) || PATH.test(value) ? [] : formsOf(value),
   );
-  return hideUnparsed(hideWords(output, values));
+  return hideUnparsed(hideWords(withoutEscapes(output), values));
 }

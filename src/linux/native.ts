@@ -146,6 +146,7 @@ function bind() {
     mount: call('int mount(str source, str target, str type, unsigned long flags, str data)'),
     umount2: call('int umount2(str target, int flags)'),
     posixFadvise: call('int posix_fadvise(int fd, int64_t offset, int64_t length, int advice)'),
+    fallocate: call('int fallocate(int fd, int mode, int64_t offset, int64_t length)'),
     fcntl: library.func('int fcntl(int fd, int command, ...)'),
     schedSetscheduler: call('int sched_setscheduler(int pid, int policy, const void *param)'),
     pthreadSigmask: call('int pthread_sigmask(int how, const void *set, _Out_ void *old)'),

@@ -25,16 +25,13 @@ export function reportOf({ group, epoch, node }: Reporter, report: Report): Comm
     : { ...guard, ...report };
 }
 
-/** The message of a probe or a program reaches terminals and mails. So it becomes one short line. */
 export function repairOf(
   { definition, class: kind }: Resource,
   code: string,
   text: string,
 ): Report {
   const action = kind === 'address' ? 'put-back' : kind === 'application' ? 'restart' : 'remount';
-  const detail = shortened(text, LONGEST_PROGRAM_MESSAGE)
-    .replace(/[\p{C}\s]+/gu, ' ')
-    .trim();
+  const detail = shortened(text, LONGEST_PROGRAM_MESSAGE);
   return { kind: 'repair', resource: definition.name, action, code, detail };
 }
 

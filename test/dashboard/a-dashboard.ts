@@ -50,7 +50,6 @@ export async function aDashboard() {
     network: { host: '127.0.0.1', certificate },
     grafana: GRAFANA,
     port: 0,
-    dataDirectory,
     log,
   });
   const port = await dashboard.start();

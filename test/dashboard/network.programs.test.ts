@@ -1,15 +1,7 @@
 /** Attacks on the dashboard from the network: by strangers, and by accounts that want more than their role. */
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import {
-  chmodSync,
-  copyFileSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { chmodSync, copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
@@ -274,10 +266,9 @@ describe('an account', () => {
   });
 
   it("reads the end of a program's output", async () => {
-    mkdirSync(join(the.dataDirectory, 'output/ledger'), { recursive: true });
-    writeFileSync(join(the.dataDirectory, 'output/ledger/server.log'), `${'x'.repeat(9_000)}end`);
     const { data } = JSON.parse((await the.ask(session, '/v1/groups/ledger/output')).text);
-    expect(data).toEqual([{ resource: 'server', text: 'end'.padStart(4_096, 'x') }]);
+    expect(data).toMatchObject([{ node: 'node2' }, { node: 'node1' }]);
+    expect(data[0].tails).toContainEqual({ resource: 'server', text: 'ready\n' });
   });
 
   it('loses its session by signing out, by a new password, and after twelve hours', async () => {

@@ -27,7 +27,6 @@ beforeEach(async () => {
     connect: (author) => new Client(socketPath, author?.reason, author?.name),
     entrance,
     port: 0,
-    dataDirectory: null,
     log: console.error,
   });
   link = new URL(`http://127.0.0.1:${await dashboard.start()}/?token=${entrance.token}`);

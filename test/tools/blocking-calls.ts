@@ -114,6 +114,7 @@ const ON_A_THREAD = [
   'mount',
   'umount2',
   'syncfs',
+  'fallocate',
   'ioctl',
   'posix_fadvise',
   'posix_spawn',
@@ -121,7 +122,7 @@ const ON_A_THREAD = [
   'getxattr',
 ];
 const PROTOTYPE = /'(?:const )?(?:int|long|void|char) \*?(\w+)\(/g;
-const ON_THE_LOOP = /\)\.(mount|umount2|syncfs|posixFadvise)\(|\bioctlFunction\(/;
+const ON_THE_LOOP = /\)\.(mount|umount2|syncfs|fallocate|posixFadvise)\(|\bioctlFunction\(/;
 
 const REMEDY = '(use linux/files.ts, or correct the reasons in test/tools/blocking-calls.ts)';
 

@@ -2,12 +2,12 @@
  * `holdfast logs` prints the output of a group's resources, one resource after the other. Each node keeps only what
  * was printed there. So the command asks the node that ran the group last, and `--follow` goes with the group.
  */
-import { stripVTControlCharacters } from 'node:util';
+import { cleanText } from '../../lib/clean-text.ts';
 import { HoldfastError, hasCode } from '../../lib/error.ts';
 import type { OutputPiece } from '../../operator/api/operator.ts';
 import { type CommandContext, groupStatusOf, printResult } from '../command.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
-import { harmless, paint } from '../render/terminal.ts';
+import { paint } from '../render/terminal.ts';
 
 type LogsOptions = {
   readonly follow?: boolean;
@@ -68,11 +68,17 @@ class OutputReader {
     for (let former: string | null = null; ;) {
       const { node, resources } = await this.locate();
       // The last messages of the former owner often say why the group has moved.
-      if (former !== null && former !== node) await this.print(former, resources).catch(goOn);
+      if (former !== null && former !== node) await this.#drain(former, resources).catch(goOn);
       former = node;
       const pieces = node === null ? [] : await this.print(node, resources).catch(goOn);
       await clock.after(pieces.some(({ hasMore }) => hasMore) ? PAUSE_MS.behind : PAUSE_MS.idle);
     }
+  }
+
+  /** Prints the backlog of a former owner. */
+  async #drain(node: string, resources: readonly string[]): Promise<void> {
+    while ((await this.print(node, resources)).some(({ hasMore }) => hasMore))
+      await this.#context.clock.after(PAUSE_MS.behind);
   }
 
   /** Prints the next piece of each resource. */
@@ -96,6 +102,5 @@ class OutputReader {
 
 /** An application may log what its clients send. So no control character passes, not even a colour. */
 function linesOf(text: string): readonly string[] {
-  const lines = text === '' ? [] : text.replace(/\r?\n$/, '').split(/\r?\n/);
-  return lines.map((line) => harmless(stripVTControlCharacters(line).replaceAll('\u001b', '?')));
+  return text === '' ? [] : cleanText(text).replace(/\n$/, '').split('\n');
 }

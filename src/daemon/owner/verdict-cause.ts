@@ -1,13 +1,17 @@
 /** Fits the cause of a standby's refusal or warning into its heartbeat, from which `status` and `why` take it. */
+
+import { cleanLine } from '../../lib/clean-text.ts';
 import { isProblemCode } from '../../lib/error.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
-import { shortened } from '../../lib/shortened.ts';
 import type { Outcome } from '../../resources/agent.ts';
 
 /** The limit of that field in a heartbeat. */
 const LONGEST = 255;
 
-/** One line. It leaves out the general meaning of the code, which every reader can add. */
+/**
+ * One line, also for a prerequisite's outcome, which no agent has given. It leaves out the general meaning of the code,
+ * which every reader can add.
+ */
 export function causeOf({
   code,
   detail,
@@ -18,5 +22,5 @@ export function causeOf({
     general !== null && detail.startsWith(general)
       ? detail.slice(general.length).replace(/^ \((.*)\)$/s, '$1')
       : detail;
-  return shortened((missing ?? facts).replace(/[\p{C}\s]+/gu, ' ').trim(), LONGEST);
+  return cleanLine(missing ?? facts, LONGEST);
 }

@@ -4,6 +4,7 @@ import { nameChooser } from '../../cluster/disk-names.ts';
 import { resolveParameters } from '../../cluster/parameters.ts';
 import { groupOf } from '../../cluster/queries.ts';
 import { listDisks } from '../../linux/disk/known-disks.ts';
+import { ProgramLog } from '../../linux/process/program-log.ts';
 import { readJournal, readLog } from '../../linux/process/read-output.ts';
 import { MOST_DISKS, type Question, type Reply } from '../../mesh/question.ts';
 import { homeOf } from '../../resources/programs/process-home.ts';
@@ -31,5 +32,5 @@ export async function inspect(
     return { kind: 'output', ...(await readJournal(String(unit), cursor)) };
   }
   const path = join(logDirectory, homeOf({ ...config, group, name }).log);
-  return { kind: 'output', ...(await readLog(path, cursor)) };
+  return { kind: 'output', ...(await readLog(ProgramLog.at(path), cursor)) };
 }

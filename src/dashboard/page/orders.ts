@@ -46,7 +46,7 @@ export async function act(
     case 'resource':
       return orderResource(status.data, group);
     case 'output':
-      return await output(status.data, group);
+      return await output(group);
     case 'edit':
       return await edit(group);
   }
@@ -133,22 +133,21 @@ function setMode(kind: keyof typeof CONSEQUENCES, name: string, mode: 'standby' 
   });
 }
 
-async function output({ node, groups }: ClusterStatus, group: string): Promise<void> {
-  const { data } = await ask<{ resource: string; text: string }[] | null>(
-    `/v1/groups/${group}/output`,
-  );
-  const owner = groups.find((candidate) => candidate.group === group)?.owner ?? node;
-  const notes = [
-    data === null &&
-      'The dashboard cannot read the data directory. Start it as root, with --config.',
-    data?.length === 0 && `The programs have printed nothing on ${node}.`,
-    owner !== node && `${group} now runs on ${owner}. The dashboard there has the newest output.`,
-  ];
-  const tails = (data ?? []).flatMap(({ resource, text }) => [
-    h('h3', {}, resource),
-    h('pre', {}, text),
-  ]);
-  tell(`Output of ${group} on ${node}`, h('p', {}, notes.filter(Boolean).join(' ')), ...tails);
+/** `tails` is null if the node does not answer. */
+type NodeOutput = { node: string; tails: { resource: string; text: string }[] | null };
+
+async function output(group: string): Promise<void> {
+  const { data } = await ask<NodeOutput[]>(`/v1/groups/${group}/output`);
+  const parts = data.flatMap(({ node, tails }) => {
+    if (tails === null) return [h('p', {}, `${node} does not answer, so its output is missing.`)];
+    if (tails.length === 0) return [h('p', {}, `The programs have printed nothing on ${node}.`)];
+    return tails.flatMap(({ resource, text }) => [
+      h('h3', {}, `${resource} on ${node}`),
+      h('pre', {}, text),
+    ]);
+  });
+  if (data.length === 0) parts.push(h('p', {}, `${group} has not run on any node.`));
+  tell(`Output of ${group}`, ...parts);
 }
 
 /** `previewed` is the revision that the text was compared with. */

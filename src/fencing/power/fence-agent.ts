@@ -3,6 +3,7 @@
  * appears in the process list. Reference: FenceAgentAPI.md of ClusterLabs/fence-agents.
  */
 
+import { cleanLine } from '../../lib/clean-text.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { hideValues } from '../../lib/secrets.ts';
@@ -68,5 +69,5 @@ function powerIn(stdout: string): Pick<AgentAnswer, 'power'> {
 }
 
 function lastLine(text: string): string {
-  return (text.trim().split('\n').at(-1) ?? '').slice(0, MAX_MESSAGE_LENGTH);
+  return cleanLine(text.trim().split('\n').at(-1) ?? '', MAX_MESSAGE_LENGTH);
 }

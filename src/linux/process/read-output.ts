@@ -1,6 +1,6 @@
 /** Reads a program's output piece by piece, from its log file or from the journal. An empty cursor gives the end. */
 import { HoldfastError } from '../../lib/error.ts';
-import { open, stat } from '../files.ts';
+import type { Extent, ProgramLog } from './program-log.ts';
 import { run } from './run.ts';
 
 type Piece = { readonly text: string; readonly cursor: string; readonly hasMore: boolean };
@@ -9,23 +9,33 @@ type Piece = { readonly text: string; readonly cursor: string; readonly hasMore:
 const PIECE_BYTES = 16 * 1024;
 const JOURNAL_LIMIT_MS = 4_000;
 
-/** The cursor is an offset. A file that has been cut below it is read from its start. A missing file is empty. */
-export async function readLog(path: string, cursor: string): Promise<Piece> {
-  const { size } = await stat(path).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return { size: 0 };
-    throw error;
-  });
-  const wanted = cursor === '' ? Math.max(0, size - PIECE_BYTES) : Number(cursor);
-  const start = wanted <= size ? wanted : 0;
-  if (start === size) return { text: '', cursor: String(size), hasMore: false };
-  const file = await open(path, 'r');
-  const reading = file.read(Buffer.alloc(PIECE_BYTES), 0, PIECE_BYTES, start);
-  const { buffer, bytesRead } = await reading.finally(() => file.close());
-  const hasMore = start + bytesRead < size;
-  // A piece begins and ends with a whole line, unless one line fills it.
-  const end = (hasMore && buffer.lastIndexOf('\n') + 1) || bytesRead;
-  const begin = cursor === '' && start > 0 ? buffer.subarray(0, end - 1).indexOf('\n') + 1 : 0;
-  return { text: buffer.toString('utf8', begin, end), cursor: String(start + end), hasMore };
+const NEWLINE = 0x0a;
+const GAP = 'holdfast: some output is missing here, because its log was rotated or cut\n';
+
+/** The cursor is a position in the log. Where the output after it is gone, a line says so. */
+export async function readLog(log: ProgramLog, cursor: string): Promise<Piece> {
+  let wanted = 0;
+  const choose = (extent: Extent) => {
+    wanted = positionOf(cursor, extent);
+    return wanted;
+  };
+  const { start, bytes, end } = await log.read(choose, PIECE_BYTES);
+  const hasMore = start + bytes.length < end;
+  const hasGap = start > wanted;
+  // A piece begins and ends with a whole line, unless it has no other. The rest comes with the next piece.
+  const length = (cursor !== '' && bytes.lastIndexOf(NEWLINE) + 1) || bytes.length;
+  const beginsInLine = cursor === '' && start > 0 && !hasGap;
+  const begin = beginsInLine ? bytes.subarray(0, -1).indexOf(NEWLINE) + 1 : 0;
+  const text = (hasGap ? GAP : '') + bytes.toString('utf8', begin, length);
+  return { text, cursor: `p=${start + length}`, hasMore };
+}
+
+function positionOf(cursor: string, { base, end }: Extent): number {
+  if (cursor === '') return Math.max(0, end - PIECE_BYTES);
+  // The cursor of release 0.3.0 is an offset in the newest file.
+  const position = cursor.startsWith('p=') ? Number(cursor.slice(2)) : base + Number(cursor);
+  // A position beyond the end belongs to a log that was removed.
+  return Number.isSafeInteger(position) && position <= end ? position : base;
 }
 
 /** If more than a piece follows the cursor, only its end is returned. @throws {HoldfastError} JOURNAL_UNREADABLE */

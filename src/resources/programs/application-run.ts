@@ -5,6 +5,7 @@
  * A prestarted program waits for the line `start` on its standard input. Until then it may only load itself.
  */
 
+import { withoutEscapes } from '../../lib/clean-text.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { lastOutputText } from '../../lib/last-output.ts';
@@ -27,10 +28,10 @@ import {
   type ProcessMark,
   sendSignal,
 } from '../../linux/process/process.ts';
-import { addRemark, prepareLog, tailOf, withoutRemarks } from '../../linux/process/program-log.ts';
+import type { ProgramLog } from '../../linux/process/program-log.ts';
 import { commandEnvironment } from '../../linux/process/run.ts';
 import type { ActionContext } from '../agent.ts';
-import { lastMessage, OUTPUT_BYTES, withoutEscapes } from './own-messages.ts';
+import { lastMessage, OUTPUT_BYTES } from './own-messages.ts';
 import type { MayQuote } from './quoting.ts';
 import { type Answer, untilReleased } from './readiness.ts';
 
@@ -43,7 +44,7 @@ type Caller = Pick<ActionContext, 'signal' | 'storageClock' | 'isHeld'> & {
 export type Surroundings = {
   readonly clock: Clock;
   readonly cgroup: string | null;
-  readonly logPath: string;
+  readonly log: ProgramLog;
   /** Stands in a detail in place of the output (`logsPointer`). */
   readonly logsPointer: string;
   readonly directory: string | null;
@@ -85,7 +86,7 @@ export class ApplicationRun {
   /** Why the output is discarded; null if it goes to the log. */
   logProblem: string | null = null;
   /** Where the output of the newest program begins in the log. */
-  #logOffset = 0;
+  #logStart = Promise.resolve(0);
   #main: LongLived | null = null;
   #ending: Ending | null = null;
   #waits = false;
@@ -211,8 +212,7 @@ export class ApplicationRun {
   /** The same with those values, for a search. Hide them in what you quote. */
   async secretOutput(mostBytes: number): Promise<string> {
     if (this.logProblem !== null) return '';
-    const tail = await tailOf(this.surroundings.logPath, this.#logOffset, mostBytes);
-    return withoutEscapes(withoutRemarks(tail));
+    return withoutEscapes(await this.surroundings.log.tail(await this.#logStart, mostBytes));
   }
 
   /** Why the newest program has ended, worded to follow how: its own words, or where to read them. */
@@ -222,16 +222,16 @@ export class ApplicationRun {
 
   /** Puts the words of a probe into the log, and points there from its detail. */
   logWords(answer: Answer): Answer {
-    const { logPath, logsPointer } = this.surroundings;
+    const { log, logsPointer } = this.surroundings;
     if (!answer.words) return answer;
-    void addRemark(logPath, answer.words);
+    void log.addRemark(answer.words);
     return answer.detail === '' ? answer : { ...answer, detail: answer.detail + logsPointer };
   }
 
   /** Empty if the newest program has printed nothing. */
   async #quote(searchedLines?: number): Promise<string> {
     const message = lastMessage(await this.output(OUTPUT_BYTES), searchedLines);
-    return lastOutputText(message, this.surroundings.logPath);
+    return lastOutputText(message, this.surroundings.log.path);
   }
 
   /** Runs a command and returns its status. Kills it at the deadline. */
@@ -351,9 +351,9 @@ export class ApplicationRun {
 
   /** Returns the file for the output of the next program. */
   async #openLog(): Promise<string> {
-    const { logPath, clock } = this.surroundings;
-    ({ problem: this.logProblem, bytes: this.#logOffset } = await prepareLog(logPath, clock));
-    return this.logProblem === null ? logPath : NOWHERE;
+    const { log, clock } = this.surroundings;
+    ({ problem: this.logProblem, start: this.#logStart } = await log.prepare(clock));
+    return this.logProblem === null ? log.path : NOWHERE;
   }
 
   /** Bounded by the start's own deadline: the process enters within a millisecond, or ends. */

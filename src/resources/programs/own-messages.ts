@@ -43,9 +43,6 @@ const SEVERITIES = [
 ];
 /** The stack that Node.js and Java print after an exception. */
 const STACK_FRAME = /^(?:at \S|\.\.\. \d+ more$)/;
-/** Each escape character, with its control sequence if it begins one (ECMA-48, 5.4). */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: that character is what it looks for
-const ESCAPE = /\x1b(?:\[[0-?]*[ -/]*[@-~])?/g;
 /** An error further back is probably about a client, and not about the program's end. */
 const LAST_LINES = 5;
 /** Two such lines fit into an entry of the history. */
@@ -74,11 +71,6 @@ export function lastMessage(output: string, searchedLines = LAST_LINES): string 
 /** The part of a message about progress that may be shown at any time (`quoting.ts`). It may be empty. */
 export function figureIn(words: string): string {
   return FIGURES.map((figure) => figure.exec(words)?.[0]).find(Boolean) ?? '';
-}
-
-/** A program's colours must not reach the operator's terminal. They may split a secret, so hide secrets afterwards. */
-export function withoutEscapes(output: string): string {
-  return output.replace(ESCAPE, '');
 }
 
 /** Whether the messages also show progress after the start. A hung program may print any line, at each probe. */

@@ -11,7 +11,6 @@
  */
 import { join } from 'node:path';
 import type { Clock } from '../../lib/clock.ts';
-import type { Millis } from '../../lib/ids.ts';
 import { logsPointer } from '../../lib/last-output.ts';
 import {
   cgroupBase,
@@ -21,7 +20,7 @@ import {
   killCgroup,
 } from '../../linux/process/cgroup.ts';
 import { programEnvironment } from '../../linux/process/program-environment.ts';
-import { boundLog } from '../../linux/process/program-log.ts';
+import { ProgramLog } from '../../linux/process/program-log.ts';
 import { limitTasks, rootForLimits } from '../../linux/process/task-limits.ts';
 import { asUser, withoutRights } from '../../linux/process/user.ts';
 import { assignments, type Variables, variablesIn } from '../../linux/process/variables.ts';
@@ -34,7 +33,6 @@ import type { stepsSchema } from './steps/manifest.ts';
 
 /** The share of the start timeout that the lookup of a user may take. */
 const LOOKUP_SHARE = 0.9;
-const LOOK_AT_LOG_EVERY_MS: Millis = 10_000;
 
 /** The guardian would quote a stop command in the daemon's log, and must not wait for a log file. */
 const SILENTLY = ['/bin/sh', '-c', 'exec "$@" >/dev/null 2>&1', 'sh'];
@@ -58,7 +56,6 @@ export class ProcessHomes {
   #bases: Promise<Bases | null> | null = null;
   /** By resource, once made: the guardian is told of them before anything starts. */
   readonly #made = new Map<string, string>();
-  readonly #nextLookMs = new Map<string, Millis>();
 
   constructor(options: ProcessHomeOptions) {
     this.#options = options;
@@ -113,7 +110,6 @@ export class ProcessHomes {
     occasion: Occasion = 'start',
   ) {
     const { user, directory = null, environment } = action.parameters;
-    this.#nextLookMs.delete(keyOf(action));
     const bound = { signal: action.signal, timeoutMs: action.startTimeoutMs * LOOKUP_SHARE };
     const [prefix, baseEnvironment] = await Promise.all([
       user === undefined ? withoutRights() : asUser(user, bound),
@@ -122,7 +118,7 @@ export class ProcessHomes {
     return new ApplicationRun({
       clock: this.#options.clock,
       cgroup: this.made(action),
-      logPath: this.logPath(action),
+      log: this.log(action),
       logsPointer: logsPointer(action),
       directory,
       environment: {
@@ -152,16 +148,8 @@ export class ProcessHomes {
     return { kind: 'run-command', ...command, ...cgroup };
   }
 
-  logPath(action: Action): string {
-    return join(this.#options.logDirectory, homeOf(action).log);
-  }
-
-  /** Shortens the log in the background if it is too long. A look needs a thread, so not each monitor makes one. */
-  boundLog(action: Action): void {
-    const now = this.#options.clock.now();
-    if (now < (this.#nextLookMs.get(keyOf(action)) ?? now)) return;
-    this.#nextLookMs.set(keyOf(action), now + LOOK_AT_LOG_EVERY_MS - action.monitorIntervalMs);
-    void boundLog(this.logPath(action));
+  log(action: Action): ProgramLog {
+    return ProgramLog.at(join(this.#options.logDirectory, homeOf(action).log));
   }
 
   async #path(action: HomeName): Promise<string | null> {

@@ -95,7 +95,7 @@ const REPORT_BEGIN = ['/bin/sh', '-c', `echo ${BEGUN} >&2; exec "$@"`, 'sh'];
 export const degraded = (detail: string): Outcome => ({
   status: 190,
   code: 'APPLICATION_DEGRADED',
-  detail: shortened(detail.replace(/\p{Cc}+/gu, ' '), LONGEST_PROGRAM_MESSAGE),
+  detail: shortened(detail, LONGEST_PROGRAM_MESSAGE),
 });
 /** Nothing is known about the application. */
 export const cannotRun = (reason: string): Outcome => ({

@@ -5,6 +5,7 @@
  * A server may have a thousand databases, and a node as many processes. So the pause between two looks grows with the
  * time that a look takes, and the last finding counts meanwhile.
  */
+import { cleanLine } from '../../lib/clean-text.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isEqual } from '../../lib/equal.ts';
 import type { Millis } from '../../lib/ids.ts';
@@ -83,7 +84,7 @@ export class NodeChecks {
 
   async #publish({ site, names, setup }: DataOptions, given: readonly string[]): Promise<void> {
     // The service's user chooses parts of these texts.
-    const remarks = given.map((remark) => remark.replace(/\p{Cc}+/gu, ' ').trim());
+    const remarks = given.map((remark) => cleanLine(remark));
     const before = await readRemarks(site.group, names.service);
     if (isEqual(before, remarks)) return;
     for (const remark of remarks.filter((text) => !before.includes(text)))

@@ -3,10 +3,11 @@
  * The agents keep no state: they ask the kernel. README.md in this folder says why an old map never writes again.
  */
 
+import { cleanLine } from '../../lib/clean-text.ts';
 import { HoldfastError } from '../../lib/error.ts';
 import type { Millis } from '../../lib/ids.ts';
 import type { ProblemCode } from '../../lib/problems.ts';
-import { LONGEST_PROGRAM_MESSAGE, shortened } from '../../lib/shortened.ts';
+import { LONGEST_PROGRAM_MESSAGE } from '../../lib/shortened.ts';
 import { ownMapName } from '../../linux/disk/map-names.ts';
 import { type LayerMaps, mapsOf, mapsOn, removeMapsLazily } from '../../linux/disk/maps.ts';
 import type { Teardown } from '../../linux/teardown.ts';
@@ -164,5 +165,5 @@ export async function mustRun(
 }
 
 export function oneLine(output: string): string {
-  return shortened(output.trim().replace(/\s+/g, ' '), LONGEST_PROGRAM_MESSAGE);
+  return cleanLine(output, LONGEST_PROGRAM_MESSAGE);
 }

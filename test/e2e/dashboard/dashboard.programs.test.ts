@@ -218,7 +218,7 @@ describe('the dashboard', () => {
     await signIn(remote, 'ada', /^password.*: (.*)$/m.exec(output)?.[1] ?? '');
     await press(GROUP);
     await press(`Output ${GROUP}`);
-    await remote.getByRole('dialog', { name: `Output of ${GROUP} on ${seenBy}` }).waitFor();
+    await remote.getByRole('dialog', { name: `Output of ${GROUP}` }).waitFor();
     await press('Close');
     await press(`Edit ${GROUP}`);
     const area = remote.getByLabel('Definition');

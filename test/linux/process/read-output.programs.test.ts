@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it, vi } from 'vitest';
+import { ProgramLog } from '../../../src/linux/process/program-log.ts';
 import { readJournal, readLog } from '../../../src/linux/process/read-output.ts';
 import { suiteScratch } from '../../tools/scratch.ts';
 
@@ -12,15 +13,16 @@ afterAll(() => {
 
 it('a log is read in whole lines, from before it exists until after it is cut', async () => {
   const path = join(directory, 'app.log');
-  const missing = await readLog(path, '');
+  const log = ProgramLog.at(path);
+  const missing = await readLog(log, '');
   const text = 'größer als\n'.repeat(2_000);
   writeFileSync(path, text);
-  const first = await readLog(path, missing.cursor);
-  const second = await readLog(path, first.cursor);
+  const first = await readLog(log, missing.cursor);
+  const second = await readLog(log, first.cursor);
   expect([first.hasMore, second.hasMore, first.text + second.text]).toEqual([true, false, text]);
-  expect(await readLog(path, '')).toEqual({ ...second, text: first.text });
+  expect(await readLog(log, '')).toEqual({ ...second, text: first.text });
   writeFileSync(path, 'new');
-  expect((await readLog(path, second.cursor)).text).toBe('new');
+  expect((await readLog(log, second.cursor)).text).toBe('new');
 });
 
 it('the journal is read on from its last cursor, which a program cannot forge', async () => {

@@ -2,13 +2,12 @@
  * Programs as operators really have them: they talk without end, leave children behind, go into the
  * background, or have a log that nobody can write. None of it may cost a service that runs.
  */
-import { readFileSync, statSync, truncateSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { Parameter } from '../../../src/cluster/definition.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
-import { boundLog } from '../../../src/linux/process/program-log.ts';
 import { ApplicationAgent } from '../../../src/resources/programs/application/agent.ts';
 import { isAlive } from '../../linux/support/alive.ts';
 import { requireKernel } from '../../linux/support/kernel.ts';
@@ -20,7 +19,6 @@ import { reportsOf } from '../support/namespaced.ts';
 const HUNG = fileURLToPath(new URL('../../tools/contract/hung-place-runner.ts', import.meta.url));
 const FULL = fileURLToPath(new URL('../../tools/contract/full-log-runner.ts', import.meta.url));
 const TIMEOUT_MS = 60_000;
-const TOO_LONG_BYTES = 65 * 1024 * 1024;
 
 await requireKernel('namespaces', 'nf_tables', 'FUSE');
 const directory = suiteScratch('holdfast-bad-');
@@ -111,21 +109,6 @@ describe('a program', () => {
     expect(outcome).toMatchObject({ status: 0 });
     expect(outcome.detail).toMatch(/its output is lost: .*ENOTDIR/);
     await mute.kill(app({}), context);
-  });
-
-  it('that has filled its log begins a new one, and goes on writing', async () => {
-    const definition = app({ command: ['sh', '-c', 'while sleep 0.02; do echo on; done'] });
-    await agent.start(definition, context);
-    await until(() => statSync(log).size > 0, { what: 'it writes' });
-    truncateSync(log, TOO_LONG_BYTES);
-    expect(await agent.monitor(definition, context)).toMatchObject({ status: 0 });
-    await until(() => statSync(log).size < TOO_LONG_BYTES, { what: 'it is short again' });
-    expect(statSync(`${log}.1`).size).toBeGreaterThanOrEqual(TOO_LONG_BYTES);
-    await until(() => readFileSync(log, 'utf8').startsWith('on'), { what: 'it writes on' });
-  });
-
-  it('without a log has none to shorten', async () => {
-    await expect(boundLog(join(directory, 'none'))).resolves.toBeUndefined();
   });
 });
 

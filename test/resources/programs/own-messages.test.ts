@@ -1,9 +1,6 @@
 import { expect, it } from 'vitest';
-import {
-  figureIn,
-  lastMessage,
-  withoutEscapes,
-} from '../../../src/resources/programs/own-messages.ts';
+import { withoutEscapes } from '../../../src/lib/clean-text.ts';
+import { figureIn, lastMessage } from '../../../src/resources/programs/own-messages.ts';
 
 it.each([
   ['nothing', '\n', ''],

@@ -1,10 +1,10 @@
 /** What clients send reaches no outcome and no progress, because the cluster records and publishes both. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Parameter } from '../../../src/cluster/definition.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
-import { cutLogs, tailOf } from '../../../src/linux/process/program-log.ts';
+import { ProgramLog } from '../../../src/linux/process/program-log.ts';
 import type { ActionContext, ResourceAgent } from '../../../src/resources/agent.ts';
 import { ApplicationAgent } from '../../../src/resources/programs/application/agent.ts';
 import { OcfAgent } from '../../../src/resources/programs/ocf/agent.ts';
@@ -46,7 +46,7 @@ function stage(
   const expectOnlyInLog = async (told: string) => {
     expect(told).not.toContain(CARD);
     expect(told).toContain(POINTER);
-    const log = () => tailOf(join(directory, 'db', `${name}.log`), 0, 4_096);
+    const log = () => ProgramLog.at(join(directory, 'db', `${name}.log`)).tail(0, 4_096);
     await until(async () => (await log()).includes(CARD), { what: 'the log has the card' });
   };
   return { agent, definition, context, act, touch, expectOnlyInLog };
@@ -203,15 +203,4 @@ describe('an OCF agent', () => {
     expect(told).toContain('MONITOR_TIMED_OUT');
     expect(told).not.toContain(CARD);
   });
-});
-
-it('what the cut of a log has kept does not pass for the output of the newest program', async () => {
-  const directory = scratch('holdfast-quoting-');
-  const log = join(directory, 'app.log');
-  const earlier = `${CARD}\n`.repeat(10_000);
-  writeFileSync(log, earlier);
-  await cutLogs(directory, 0);
-  writeFileSync(log, 'typo\n', { flag: 'a' });
-  expect(readFileSync(log, 'utf8')).toContain(CARD);
-  expect(await tailOf(log, earlier.length, 4_096)).toBe('typo\n');
 });

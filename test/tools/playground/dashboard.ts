@@ -11,7 +11,6 @@ export async function serveDashboard(socketPath: string) {
     connect: (author) => new Client(socketPath, author?.reason, author?.name),
     entrance,
     port: 0,
-    dataDirectory: null,
     log: console.error,
   });
   const link = `http://127.0.0.1:${await dashboard.start()}/?token=${entrance.token}`;

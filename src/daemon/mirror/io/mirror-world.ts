@@ -1,6 +1,7 @@
 /** What the mirrors of a node need from the runtime. */
 import type { Applied } from '../../../cluster/apply/apply.ts';
 import type { Command } from '../../../cluster/command.ts';
+import { cleanLine } from '../../../lib/clean-text.ts';
 import { detailOf, HoldfastError } from '../../../lib/error.ts';
 import type { Interconnect, Millis, NodeId } from '../../../lib/ids.ts';
 import type { Question, Reply } from '../../../mesh/question.ts';
@@ -41,9 +42,12 @@ export function waysTo(
   return Object.keys(links).filter((over) => links[over]?.state === 'alive' && links[over].hearsUs);
 }
 
-/** @throws what it is given, unless that is an operating error */
+/** The error may quote a program. @throws what it is given, unless that is an operating error */
 export function problemOf(error: unknown): MirrorProblem {
   if (!(error instanceof HoldfastError)) throw error;
   const { detail } = error.context;
-  return { code: error.code, detail: typeof detail === 'string' ? detail : detailOf(error) };
+  return {
+    code: error.code,
+    detail: cleanLine(typeof detail === 'string' ? detail : detailOf(error)),
+  };
 }

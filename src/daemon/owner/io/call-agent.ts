@@ -1,4 +1,9 @@
-/** Calls a resource agent with a deadline. A missing agent, a timeout and an exception become outcomes. */
+/**
+ * Calls a resource agent with a deadline. A missing agent, a timeout and an exception become outcomes.
+ *
+ * Any outcome may quote a program. It is cleaned here, so that neither an agent nor a later reader has to.
+ */
+import { cleanLine } from '../../../lib/clean-text.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { detailOf, HoldfastError } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
@@ -28,7 +33,7 @@ export async function callAgent(
   const agent = agents.get(type);
   if (agent === undefined) return failed('UNKNOWN_RESOURCE_TYPE', type);
   try {
-    return await withDeadline({
+    const outcome = await withDeadline({
       clock,
       timeoutMs,
       outer,
@@ -36,10 +41,22 @@ export async function callAgent(
       work: (signal, renew) => work(agent, signal, renew),
       late: () => late ?? failed('MONITOR_TIMED_OUT', `no answer within ${timeoutMs} ms`),
     });
+    return cleaned(outcome);
   } catch (error) {
-    if (error instanceof HoldfastError) return failed(error.code, detailOf(error));
-    return failed('INTERNAL', String(error));
+    if (error instanceof HoldfastError) return cleaned(failed(error.code, detailOf(error)));
+    return cleaned(failed('INTERNAL', String(error)));
   }
+}
+
+/** Also for an outcome that an agent reports by itself. */
+export function cleaned(outcome: Outcome): Outcome {
+  const { detail, pendingRestart } = outcome;
+  if (detail === '' && pendingRestart === undefined) return outcome;
+  return {
+    ...outcome,
+    detail: cleanLine(detail),
+    ...(pendingRestart && { pendingRestart: cleanLine(pendingRestart) }),
+  };
 }
 
 export function failed(code: string, detail: string): Outcome {

@@ -14,6 +14,7 @@ import { powerTargets } from '../../../cluster/power-duty.ts';
 import { groupOf, memberOf } from '../../../cluster/queries.ts';
 import type { OwnerWait } from '../../../detector/heartbeat.ts';
 import { isHeardBy } from '../../../detector/view.ts';
+import { cleanLine } from '../../../lib/clean-text.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { HoldfastError } from '../../../lib/error.ts';
 import type { GroupId, Millis, NodeId } from '../../../lib/ids.ts';
@@ -403,8 +404,8 @@ export class Executor {
       renew(withinMs);
       if (text === told) return;
       told = text;
-      // A program's output reaches terminals and heartbeats.
-      const detail = beginningOf(text.replace(/[^!-~]+/g, ' '), LONGEST_DETAIL);
+      // In ASCII, the limit also bounds the bytes that it adds to a heartbeat.
+      const detail = beginningOf(cleanLine(text).replace(/[^!-~]+/g, ' '), LONGEST_DETAIL);
       this.#ports.post({
         kind: 'progress',
         group,

@@ -27,7 +27,7 @@ import {
 import type { GroupContext, Output } from '../../effects.ts';
 import type { OfKind } from '../../events.ts';
 import type { Ports } from '../../world.ts';
-import { callAgent } from './call-agent.ts';
+import { callAgent, cleaned } from './call-agent.ts';
 import { blamedOn, type Failure, filesystemsBelow, whatIsFull } from './free-space.ts';
 import { StorageClock } from './storage-clock.ts';
 
@@ -94,7 +94,7 @@ export class Watcher {
     this.#watches.set(keyOf(context.group, definition.name), watch);
     // News can come in bursts. So only the monitor's answers count towards the threshold.
     agent.watch(definition, { ...context, signal: watch.stop.signal }, (news) => {
-      if (isProof(news)) this.#reportBroken(watch, news);
+      if (isProof(news)) this.#reportBroken(watch, cleaned(news));
       else if (watch.waiting.length === 0) void askSoon(watch);
     });
     this.#poll(watch).catch((error) =>

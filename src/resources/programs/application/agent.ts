@@ -18,7 +18,6 @@ import { allowNonlocalBind } from '../../../linux/network/nonlocal-bind.ts';
 import { isMember, moveToCgroup, watchUntilEmpty } from '../../../linux/process/cgroup.ts';
 import type { Ending } from '../../../linux/process/launch.ts';
 import { groupMembers, isRunning, type ProcessMark } from '../../../linux/process/process.ts';
-import { tailOf } from '../../../linux/process/program-log.ts';
 import type { Variables } from '../../../linux/process/variables.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
 import { type ActionContext, OK, type Outcome, type ResourceAgent } from '../../agent.ts';
@@ -334,14 +333,13 @@ export class ApplicationAgent extends BaseAgent<typeof applicationSchema> {
 
   /** The end of the program's log. It may hold what clients have sent, so it must not be quoted (`quoting.ts`). */
   recentOutput(action: Action): Promise<string> {
-    return tailOf(this.#homes.logPath(action), 0, OUTPUT_BYTES);
+    return this.#homes.log(action).tail(0, OUTPUT_BYTES);
   }
 
   protected async onMonitor(action: ApplicationAction): Promise<Outcome> {
     const key = keyOf(action);
     const run = this.#running.get(key);
     if (run === undefined) return notRunning('not started by this daemon');
-    this.#homes.boundLog(action);
     if (!(await run.lives())) return await ended(run, action);
     if (run.isForeign) return stoppedByHand('it was restarted outside Holdfast');
     if (run.suspended) return FROZEN;

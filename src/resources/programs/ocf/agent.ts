@@ -17,7 +17,6 @@ import type { Millis } from '../../../lib/ids.ts';
 import { logsPointer } from '../../../lib/last-output.ts';
 import { mountAt } from '../../../linux/mounts.ts';
 import { isPopulated } from '../../../linux/process/cgroup.ts';
-import { addRemark } from '../../../linux/process/program-log.ts';
 import { type Variables, variablesIn } from '../../../linux/process/variables.ts';
 import type { Teardown } from '../../../linux/teardown.ts';
 import { type ActionContext, OK, type Outcome, type ResourceAgent } from '../../agent.ts';
@@ -256,7 +255,6 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     if (this.#suspended.has(keyOf(action))) {
       return FROZEN;
     }
-    this.#homes.boundLog(action);
     const outcome = await this.#monitor(action, { recurring: true });
     const isRunning = isVerdict(outcome) && outcome.status !== 7;
     if (['up', 'ailing'].includes(this.#reached.get(keyOf(action)) ?? ''))
@@ -313,7 +311,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
       if (isVerdict(outcome)) this.#understood.set(keyOf(action), action.parameters);
       // "Not running" is the expected answer to a probe.
       if (isQuoted || (status === 7 && !recurring)) return outcome;
-      void addRemark(this.#homes.logPath(action), reason);
+      void this.#homes.log(action).addRemark(reason);
       return withPointer(outcome, action);
     } catch (error) {
       if (!hasCode(error, 'COMMAND_TIMED_OUT')) throw error;
@@ -327,7 +325,7 @@ export class OcfAgent extends BaseAgent<typeof ocfSchema> {
     return new ApplicationRun({
       clock: this.#options.clock,
       cgroup: this.#homes.made(action),
-      logPath: this.#homes.logPath(action),
+      log: this.#homes.log(action),
       logsPointer: logsPointer(action),
       directory: null,
       environment,

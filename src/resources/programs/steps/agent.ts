@@ -126,7 +126,6 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
     if (stage === null || stage === 'begun') return notRunning('not started');
     const run = await this.#open(action);
     if (run.suspended) return FROZEN;
-    this.#homes.boundLog(action);
     const bound = { timeoutMs: action.monitorTimeoutMs * PART, signal: action.signal };
     const answer = run.logWords(
       await ask(action.parameters.monitor, { ...run.surroundings, ...bound }),
@@ -171,7 +170,7 @@ export class StepsAgent extends BaseAgent<typeof stepsSchema> {
   }
 
   #link(action: StepsAction): string {
-    return `${this.#homes.logPath(action)}.started`;
+    return `${this.#homes.log(action).path}.started`;
   }
 
   async #stage(action: StepsAction): Promise<Stage | null> {

@@ -3,11 +3,13 @@
  * scenario. To be started in a mount namespace of its own.
  */
 import { deepEqual, equal, ok, rejects, throws } from 'node:assert/strict';
-import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { LevelLogStore } from '../../../../src/daemon/raft/io/level-log-store.ts';
-import { cutLogs } from '../../../../src/linux/process/program-log.ts';
+import { monotonicClock as clock } from '../../../../src/linux/clock.ts';
+import { LogKeeper } from '../../../../src/linux/process/log-keeper.ts';
+import { ProgramLog } from '../../../../src/linux/process/program-log.ts';
 import type { LogProblem } from '../../../../src/raft/log-store.ts';
 import { reporting } from '../../../tools/contract/report-line.ts';
 import { until } from '../../../tools/lab/kernel/index.ts';
@@ -53,9 +55,10 @@ class Stage {
 
   async openWithReserve(bytes = RESERVE_BYTES): Promise<LevelLogStore> {
     const store = await this.open();
+    const keeper = new LogKeeper({ clock, directory: this.output, isWanted: () => true });
     store.keepReserve({
       bytes,
-      freeUpSpace: (freeBytes) => cutLogs(this.output, freeBytes),
+      freeUpSpace: (freeBytes) => keeper.freeUpSpace(freeBytes),
       changed: (problem) => this.told.push(problem),
     });
     await this.sees('the reserve is laid', () => this.hasReserve);
@@ -161,7 +164,7 @@ await story('the output of an application gives way to the log, again and again'
     await written;
   }
   ok(!on.told.includes('DATA_DISK_FULL'));
-  ok(/^holdfast: earlier output was deleted.*\ny+$/.test(readFileSync(file, 'utf8')));
+  ok((await ProgramLog.at(file).tail(0, 16_384)) === 'y'.repeat(16_384));
   await store.close();
   await on.holds();
 });
