@@ -98,7 +98,7 @@ const resources = list(
     resource: name,
     type: name,
     unit: text.optional().describe('of the type `systemd`'),
-    address: text.optional().describe('of the type `floating-ip`, without the prefix length'),
+    address: text.optional().describe('of a floating address, without the prefix length'),
     critical: z.literal(false).optional().describe('its failure never moves or stops the group'),
     isRoute: z.literal(true).optional().describe('it leads a routed address to the owner'),
     state: text,

@@ -91,6 +91,7 @@ const describedResources = onceForEach(({ resources }: GroupDefinition) => {
     type,
     ...(type === 'systemd' && { unit: String(parameters['unit']) }),
     ...(type === 'floating-ip' && { address: parseCidr(parameters['address'])?.address }),
+    ...(type === 'emulated-address' && { address: String(parameters['address']) }),
     ...(optional.includes(resource) && { critical: false as const }),
     ...(routeSteps.includes(resource) && { isRoute: true as const }),
   }));

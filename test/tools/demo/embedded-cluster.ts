@@ -259,7 +259,7 @@ export class EmbeddedCluster {
   async addressHolder(): Promise<string> {
     const reply = await askSegment(
       join(this.directory, 'segment.sock'),
-      { kind: 'who-has', address: 'ledger' },
+      { kind: 'who-has', address: this.config.floating },
       { timeoutMs: ASK_LIMIT_MS, signal: AbortSignal.timeout(ASK_LIMIT_MS) },
     );
     return reply.ok ? (reply.node ?? 'nobody') : 'nobody';

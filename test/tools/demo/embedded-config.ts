@@ -76,6 +76,7 @@ export async function writeConfig(
     }),
   );
   const targets = Object.fromEntries(NODES.map((node, i) => [node, endpoint(i, 2)]));
+  const floating = endpoints.at(-1) ?? '';
   const device = `emulated:${join(directory, 'disk.sock')}#0`;
   const commands = NODES.map((node) => [
     node,
@@ -112,7 +113,7 @@ export async function writeConfig(
       type: 'emulated-address',
       needs: ['server'],
       segment: join(directory, 'segment.sock'),
-      address: 'ledger',
+      address: floating,
       target: perNode(targets),
     },
   ];
@@ -134,7 +135,7 @@ export async function writeConfig(
     path,
     clusterId,
     addresses,
-    floating: endpoints.at(-1) ?? '',
+    floating,
     identity: IDENTITY,
     targets,
     socketOf: (node) => join(directory, `${node}.sock`),

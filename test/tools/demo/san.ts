@@ -23,7 +23,7 @@ const disk = new DiskServer({
 });
 const segment = new Segment({
   socketPath: join(directory, 'segment.sock'),
-  endpoints: [{ address: 'ledger', host, port: Number(port) }],
+  endpoints: [{ address: floating, host, port: Number(port) }],
   log: (line) => process.stderr.write(`${line}\n`),
 });
 await disk.start();

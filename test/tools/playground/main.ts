@@ -30,7 +30,7 @@ try {
   const environment = await offerCommands(playground);
   const { node: owner } = await playground.cluster.served();
   console.log(`
-${owner} serves the group "${GROUP}", and a client writes records to it.
+${owner} serves the group "${GROUP}", and a client writes records to it at ${playground.cluster.config.floating}.
 
 Dashboard (the link works in one browser):
   ${link}

@@ -73,6 +73,20 @@ test('the command line and curl reach the cluster', async () => {
   expect(JSON.parse(await typeSuggested('curl')).data.groups).toMatchObject([{ group: 'ledger' }]);
 });
 
+test("the dashboard shows the address at which the group answers, and its program's output", async () => {
+  const owner = await printed(/(?<=kill-node )\w+/);
+  const address = await printed(/(?<=records to it at )[\d.:]+\d/);
+  await page.getByText(address, { exact: true }).first().waitFor();
+  await page.getByRole('button', { name: 'ledger', exact: true }).click();
+  await page.getByRole('button', { name: 'Output ledger' }).click();
+  const dialog = page.getByRole('dialog', { name: 'Output of ledger' });
+  await dialog.getByRole('heading', { name: `server on ${owner}` }).waitFor();
+  expect(await dialog.locator('pre').first().textContent()).toContain('"listening"');
+  expect(await violationsOf(page)).toEqual([]);
+  await dialog.getByRole('button', { name: 'Close' }).click();
+  await page.getByRole('button', { name: 'ledger', exact: true }).click();
+});
+
 test('the first screen of the dashboard follows a failover and a switchover', async () => {
   const owner = await printed(/(?<=kill-node )\w+/);
   const row = page.locator('[data-owners-of=ledger]');
