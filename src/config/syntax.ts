@@ -27,10 +27,12 @@ export function explained(text: string, { code, offset, reason }: ParserError): 
       'this line is indented with a tab',
       'replace each tab with spaces',
     );
-  const cut = reason.startsWith('deficient') ? eventsOf(earlier) : null;
-  const open = cut?.ok === false ? cut.error.reason : reason;
-  if (open.endsWith('quoted scalar'))
-    return at(cut ? earlier.length : offset, 'a quote is not closed', 'add the closing quote');
+  const cut = eventsOf(earlier);
+  const openBefore = cut.ok ? '' : cut.error.reason;
+  // An open quote swallows the next lines, until one of them has a quote, an odd escape or too little indentation.
+  const quote = openQuoteIn(earlier, openBefore) ?? openQuoteIn(text.slice(0, offset), reason);
+  if (quote !== null) return at(quote, 'a quote is not closed', 'add the closing quote');
+  const open = (reason.startsWith('deficient') && openBefore) || reason;
   if (/^deficient|a flow collection$/.test(open)) {
     const remedy = 'add the ] or }, or indent this line further';
     return at(offset, 'a bracket before this place is not closed', remedy);
@@ -65,6 +67,14 @@ export function explained(text: string, { code, offset, reason }: ParserError): 
   return /[:-]$/.test(before.trimEnd())
     ? at(offset, 'this value begins with a special character', 'put it in quotes')
     : at(offset, 'the value has ended before this place', 'put all of it in quotes');
+}
+
+/** The offset of the quote that is still open at the end of `text`, if the parser's `reason` speaks of one. */
+function openQuoteIn(text: string, reason: string): number | null {
+  if (!reason.endsWith('quoted scalar')) return null;
+  // Each later quote of that kind is escaped: by a backslash, or as a pair.
+  const [mark, tokens] = reason.includes('single') ? ["'", /''?/g] : ['"', /\\.|"/gs];
+  return [...text.matchAll(tokens)].findLast(([token]) => token === mark)?.index ?? text.length;
 }
 
 export function lineStartAt(text: string, offset: number): number {

@@ -21,6 +21,7 @@ import { pace, socketOf } from '../operator/server/paced-connection.ts';
 import { assetAt } from './assets.ts';
 import type { Certificate } from './certificate.ts';
 import type { Entrance } from './entrance.ts';
+import { FollowedOrders } from './followed-orders.ts';
 import type { KnownMember } from './page/other-nodes.ts';
 import { answer, maySee } from './routes.ts';
 import { type Connect, SharedDaemon } from './shared-daemon.ts';
@@ -49,6 +50,7 @@ const HEADERS = {
   'cache-control': 'no-store',
 };
 const MOST = { connections: 1_024, perSource: 64, waitingEvents: 256 };
+const ORDER_ID_LENGTH = 36;
 const TIMEOUTS = {
   requestTimeout: 10_000,
   headersTimeout: 10_000,
@@ -63,6 +65,7 @@ const write = writerFor('read-only');
 export class Dashboard {
   readonly #options: DashboardOptions;
   readonly #daemon: SharedDaemon;
+  readonly #orders = new FollowedOrders();
   readonly #server: http.Server;
   readonly #sources = new Map<Socket, string>();
 
@@ -97,6 +100,7 @@ export class Dashboard {
 
   async stop(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
+    this.#orders.stop();
     this.#daemon.stop();
     for (const socket of this.#sources.keys()) socket.destroy();
     await closed;
@@ -142,7 +146,9 @@ export class Dashboard {
     const body = method === 'POST' ? await readBody(request, LIMITS.dashboardBytes) : undefined;
     const reason = querystring.unescape(String(headers['x-holdfast-reason'] ?? ''));
     const author = { name: network ? `${user.name}@dashboard` : user.name, reason };
-    reply(await answer(method, path, { daemon: this.#daemon, user, author, body }));
+    const orderId = String(headers['x-holdfast-order'] ?? '').slice(0, ORDER_ID_LENGTH);
+    const asked = { daemon: this.#daemon, orders: this.#orders, orderId, user, author, body };
+    reply(await answer(method, path, asked));
   }
 
   /** Refuses orders from other pages. Without TLS it also refuses other host names, against DNS rebinding. */

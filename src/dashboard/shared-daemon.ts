@@ -80,7 +80,10 @@ export class SharedDaemon {
     const own = recent.filter(({ name }) => name === author.name);
     if (own.length >= PER_ACCOUNT.ordersInMinute) throw new HoldfastError('TOO_MANY_REQUESTS');
     this.#orders = [...recent, { name: author.name, atMs }];
-    return await this.#connect(author).call(operation, input);
+    // The shared answers are older than the order, and would be mistaken for its result.
+    return await this.#connect(author)
+      .call(operation, input)
+      .finally(() => this.#answers.clear());
   }
 
   /** Returns the function that removes the watcher. Calls `ended` when the daemon goes away. */

@@ -120,6 +120,22 @@ describe('one mistake gives one message', () => {
   });
 });
 
+it.each([
+  ['before lines that are indented further', 'name: db\n', 'name: "db\n'],
+  ['in a list', '[noatime]', "['noatime]"],
+  ['before an escaped quote', 'name: db\n', "name: 'db\n    # it''s\n"],
+  ['that a later value closes', 'name: db\n', 'name: "db\n    priority: "1"\n'],
+  ['before a backslash', 'name: db\n', 'name: "db\n    # C:\\dos\n'],
+  ['in the last line', /\n$/, '\n    priority: "1'],
+])('an open quote %s is reported where it opens', (_name, from, to) => {
+  const text = GROUPS.replace(from, to);
+  const lines = text.slice(0, text.search(/["']/)).split('\n');
+  const place = { line: lines.length, column: (lines.at(-1)?.length ?? 0) + 1 };
+  expect(checkGroupsFile('f', text, null).faults).toMatchObject([
+    { detail: 'a quote is not closed', ...place },
+  ]);
+});
+
 it('a group without a disk gets a warning, until it has a power-fence', () => {
   expect(outputOf(checkGroupsFile('f', `groups:\n${WEB}`, null))).toEqual([
     'group web | group web has no disk, so the storage cannot fence a frozen node | add a `power-fence`, or accept it',

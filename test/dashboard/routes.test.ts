@@ -28,9 +28,15 @@ const GUARDED: readonly Row[] = [
   ['POST /v1/mode', 'define', ALL, { subject: NODE, mode: 'maintenance' }],
 ];
 /** These leave out the groups that the user may not see. */
-const OPEN = ['status', 'status/digest', 'history', 'timeline', 'latency', 'members/NAME/why'].map(
-  (path) => `GET /v1/${path}`,
-);
+const OPEN = [
+  'status',
+  'status/digest',
+  'history',
+  'timeline',
+  'latency',
+  'orders',
+  'members/NAME/why',
+].map((path) => `GET /v1/${path}`);
 
 async function reachesDaemon([route, , , body]: Row, role: Role, group: string): Promise<boolean> {
   const [method = '', path = ''] = route.replace('NAME', 'web').split(' ');

@@ -2,6 +2,8 @@
 
 import type { Problem } from '../../lib/error.ts';
 import type { Answer } from '../../operator/api/operator.ts';
+import { forgetAllDrafts } from './drafts.ts';
+import type { Mistake } from './order-state.ts';
 
 /** Unlike a cookie, this storage belongs to one port. */
 const SESSION = 'holdfast-session';
@@ -10,28 +12,44 @@ const LIMIT_MS = { question: 5_000, order: 25_000 };
 
 const authorization = () => ({ authorization: `Bearer ${localStorage.getItem(SESSION)}` });
 
-/** A refusal becomes an error with cause and remedy in its message. Its `name` is the problem code. */
+let hasSessionEnded = false;
+
+export const isSignedOut = (): boolean => hasSessionEnded;
+
+/** The server has answered with a problem. `name` is its code, and the message has its cause and its remedy. */
+export class Refusal extends Error {
+  /** The places in the editor's text. */
+  readonly mistakes: readonly Mistake[];
+  /** The facts of this case that no mistake has. */
+  readonly detail: string;
+
+  constructor({ code, cause, remedy, context }: Problem) {
+    const issues = (context['issues'] ?? []) as { expected: string }[];
+    const facts = [context['detail'], issues[0]?.expected].filter(Boolean).join(': ');
+    super([`${cause} (${code})`, facts, remedy].filter(Boolean).join('\n'));
+    this.name = code;
+    this.mistakes = (context['faults'] ?? []) as Mistake[];
+    this.detail = this.mistakes.some(({ detail }) => detail === facts) ? '' : facts;
+  }
+}
+
+/** @throws {Refusal} or a plain error if there is no answer */
 export async function ask<T>(path: string, init: RequestInit = {}): Promise<Answer<T>> {
   const signal = AbortSignal.timeout(LIMIT_MS.question);
   const response = await fetch(path, { headers: authorization(), signal, ...init }).catch(() => {
     throw new Error('The dashboard does not answer.\nTry the dashboard of another node.');
   });
   if (response.ok) return await response.json();
-  const { code, cause, remedy, context }: Problem = await response.json();
-  const issues = (context['issues'] ?? []) as { expected: string }[];
-  const [fault] = (context['faults'] ?? []) as { line: number; remedy: string }[];
-  const facts = [fault && `line ${fault.line}`, context['detail'], issues[0]?.expected].filter(
-    Boolean,
-  );
-  const lines = [`${cause} (${code})`, facts.join(': '), fault?.remedy ?? remedy].filter(Boolean);
-  throw Object.assign(new Error(lines.join('\n')), { name: code });
+  hasSessionEnded ||= response.status === 401;
+  throw new Refusal(await response.json());
 }
 
-/** `reason` goes into the history. */
-export function order<T>(path: string, body: object, reason = ''): Promise<Answer<T>> {
+/** `reason` goes into the history. The server lists the result under `id`. */
+export function order<T>(path: string, body: object, reason = '', id = ''): Promise<Answer<T>> {
   const more = {
     'content-type': 'application/json',
     'x-holdfast-reason': encodeURIComponent(reason),
+    'x-holdfast-order': id,
   };
   const headers = { ...authorization(), ...more };
   const signal = AbortSignal.timeout(LIMIT_MS.order);
@@ -43,6 +61,7 @@ export async function signIn(credentials: object): Promise<void> {
 }
 
 export async function signOut(): Promise<void> {
+  forgetAllDrafts();
   await order('/sign-out', {}).finally(() => localStorage.removeItem(SESSION));
 }
 

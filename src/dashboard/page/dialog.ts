@@ -1,28 +1,74 @@
-/**
- * The page's only dialog. It shows an explanation, or asks to confirm an order. "Cancel" has the focus. The element
- * `dialog` provides the Escape key and the focus trap.
- */
+/** The page's only dialog. The element `dialog` provides the Escape key and the focus trap. */
 
-import { messageOf } from '../../lib/error.ts';
 import type { Explanation } from '../../operator/api/operator.ts';
 import { placeInLog } from '../../operator/explain/entry.ts';
 import { byId, type Child, h, show } from './dom.ts';
+import { focusedPlace, returnTo } from './focus.ts';
 
 const dialog = (): HTMLDialogElement => byId('dialog') as HTMLDialogElement;
 
-function open(title: string, body: readonly Child[], buttons: readonly Child[]): void {
+let current: Readonly<{ title: string; closing: AbortController }> | null = null;
+
+/** Null while the dialog is closed. */
+export const openTitle = (): string | null => current?.title ?? null;
+
+/** The signal aborts when the dialog closes. The focus then returns to the button that has opened it. */
+export function openDialog(
+  title: string,
+  body: readonly Child[],
+  buttons: readonly Child[],
+): AbortSignal {
+  closeDialog();
+  const opener = focusedPlace();
+  const closing = new AbortController();
+  const { signal } = closing;
+  current = { title, closing };
   show(byId('dialog-title'), title);
   byId('dialog-body').replaceChildren(...body);
   byId('dialog-buttons').replaceChildren(...buttons);
-  show(byId('dialog-error'));
+  // The event comes late, and may be that of the last dialog.
+  dialog().addEventListener('close', () => dialog().open || closeDialog(), { signal });
+  dialog().addEventListener('cancel', closeDialog, { signal });
+  dialog().addEventListener('submit', (event) => event.preventDefault(), { signal });
+  dialog().addEventListener('keydown', onEnter, { signal });
+  signal.addEventListener('abort', () => opener && returnTo(opener));
   dialog().showModal();
+  byId('dialog-body').scrollTop = 0;
+  return signal;
 }
 
-const closing = (text: string): HTMLElement =>
-  h('button', { type: 'submit', value: 'cancel', autofocus: true }, text);
+/** It leaves no text in the page. */
+export function closeDialog(): void {
+  if (current === null) return;
+  const { closing } = current;
+  current = null;
+  dialog().close();
+  for (const part of ['body', 'progress', 'error']) byId(`dialog-${part}`).replaceChildren();
+  closing.abort();
+}
 
+/** Ctrl-Enter also sends from the editor. A key that is held down must not confirm a step that has just appeared. */
+function onEnter(event: KeyboardEvent): void {
+  if (event.key !== 'Enter') return;
+  const isShortcut = event.ctrlKey || event.metaKey;
+  if (isShortcut || (event.repeat && !(event.target instanceof HTMLTextAreaElement)))
+    event.preventDefault();
+  if (isShortcut && !event.repeat) dialog().querySelector('form')?.requestSubmit();
+}
+
+export function closingButton(text: string): HTMLElement {
+  const button = h('button', { type: 'button' }, text);
+  button.addEventListener('click', closeDialog);
+  return button;
+}
+
+/** The text has the focus, so a long one shows its beginning, and the arrow keys scroll it. */
 export function tell(title: string, ...body: readonly Child[]): void {
-  open(title, body, [closing('Close')]);
+  openDialog(
+    title,
+    [h('div', { class: 'answer', tabindex: '0', autofocus: true }, ...body)],
+    [closingButton('Close')],
+  );
 }
 
 export function explain({ name, answer, sentences, remedies }: Explanation): void {
@@ -35,31 +81,4 @@ export function explain({ name, answer, sentences, remedies }: Explanation): voi
   if (advice.length > 0) body.push(h('h3', {}, 'What to do'), h('ul', {}, ...advice));
   if (told.length > 0) body.push(h('h3', {}, 'Evidence'), h('ul', {}, ...told));
   tell(`Why ${name}`, ...body);
-}
-
-export type Question = {
-  readonly title: string;
-  /** What will happen. */
-  readonly consequence: string;
-  /** The label of the button that confirms. */
-  readonly verb: string;
-  /** An extra input, such as the target of a move. */
-  readonly choice?: HTMLElement;
-  /** The dialog stays open if this resolves with false. */
-  readonly run: (reason: string) => Promise<unknown>;
-};
-
-export function confirmOrder({ title, consequence, verb, choice, run }: Question): void {
-  const reason = h('input', { id: 'reason', maxlength: '200', autocomplete: 'off' });
-  const doIt = h('button', { type: 'button', class: 'order', id: 'confirm' }, verb);
-  doIt.addEventListener('click', () => {
-    doIt.toggleAttribute('disabled', true);
-    show(byId('dialog-error'));
-    run((reason as HTMLInputElement).value)
-      .then((result) => result === false || dialog().close())
-      .catch((error) => show(byId('dialog-error'), messageOf(error)))
-      .finally(() => doIt.toggleAttribute('disabled', false));
-  });
-  const label = h('label', {}, 'Reason, for the history (may be empty)', reason);
-  open(title, [h('p', {}, consequence), choice ?? '', label], [closing('Cancel'), doIt]);
 }

@@ -2,6 +2,8 @@
  * Builds elements and updates the page. `show` compares a region with its new content and changes only what
  * differs. So the focus and a screen reader's position survive the update every second.
  */
+import { focusedPlace, returnTo } from './focus.ts';
+
 export type Child = Node | string;
 type Attributes = Readonly<Record<string, string | boolean>>;
 
@@ -24,6 +26,7 @@ export const quiet = (text: string) => h('span', { class: 'quiet' }, text);
 /**
  * Makes the buttons of one row. Each has the row's name as hidden text, for screen readers.
  * A `refusal` disables the button. It stays in its place, so that no other button moves under the pointer.
+ * It still takes the focus, and a press shows the refusal, because a keyboard and a phone show no tooltip.
  */
 export function buttonsFor(kind: 'node' | 'group' | 'volume' | 'code', name: string) {
   return (action: string, label: string, refusal: string | null = null): HTMLElement => {
@@ -31,10 +34,19 @@ export function buttonsFor(kind: 'node' | 'group' | 'volume' | 'code', name: str
       type: 'button',
       'data-action': action,
       [`data-${kind}`]: name,
-      ...(refusal !== null && { disabled: true, title: refusal }),
+      ...(refusal !== null && refusing(refusal)),
     };
     return h('button', attributes, label, h('span', { class: 'visually-hidden' }, ` ${name}`));
   };
+}
+
+function refusing(refusal: string): Readonly<Record<string, string>> {
+  return { 'aria-disabled': 'true', title: refusal, 'data-refusal': refusal };
+}
+
+/** Disables a button as `buttonsFor` does, until the next `show`. */
+export function disable(button: Element, refusal: string): void {
+  for (const [name, value] of Object.entries(refusing(refusal))) button.setAttribute(name, value);
 }
 
 export function byId(id: string): HTMLElement {
@@ -47,7 +59,9 @@ export function byId(id: string): HTMLElement {
 export function show(region: Element, ...wanted: readonly Child[]): void {
   const holder = document.createElement('div');
   holder.append(...wanted);
+  const focused = region.contains(document.activeElement) ? focusedPlace() : null;
   matchChildren(region, holder);
+  if (focused !== null) returnTo(focused);
 }
 
 /** One child of a region. `isCounting`: its text changes as time passes, so it matters also out of sight. */

@@ -7,8 +7,9 @@ import { messageOf } from '../../lib/error.ts';
 import type { LatencyStatus } from '../../operator/api/operator.ts';
 import { follow, signIn, signOut } from './daemon.ts';
 import { tell } from './dialog.ts';
-import { byId, type Child, h, show, showInSight } from './dom.ts';
+import { byId, type Child, disable, h, show, showInSight } from './dom.ts';
 import { type Bearings, type Facts, loadBearings, loadFacts, loadLatencies } from './facts.ts';
+import { resumeNotices, startNotices } from './notices.ts';
 import { act } from './orders.ts';
 import { followTheme } from './theme.ts';
 import { groupsView } from './view-groups.ts';
@@ -62,6 +63,7 @@ function draw(): void {
   byId('account').hidden = user === undefined || location.protocol !== 'https:';
   show(byId('user'), user?.name ?? '');
   if (facts === null) return;
+  resumeNotices(facts);
   show(byId('cluster-name'), facts.status.clusterId);
   show(byId('dangers'), alertsView(facts));
   show(byId('last'), ...lastView(facts));
@@ -88,7 +90,7 @@ function moveBars(): void {
 /** Each button but those that open a group needs an answer. The next `draw` enables them again. */
 function disableRequests(): void {
   for (const button of byId('cluster').querySelectorAll('button'))
-    button.disabled ||= button.dataset['action'] !== 'open';
+    if (button.dataset['action'] !== 'open') disable(button, 'This node does not answer.');
 }
 
 async function refresh(): Promise<void> {
@@ -142,6 +144,7 @@ function clicked({ target }: Event): void {
 
 async function start(): Promise<void> {
   followTheme(byId('theme') as HTMLSelectElement);
+  startNotices();
   document.addEventListener('click', clicked);
   window.addEventListener('resize', draw);
   window.addEventListener('beforeprint', draw);

@@ -1,17 +1,20 @@
 /** The actions of the buttons: the question before each order, and the request that it sends. */
 import { isProblemCode, problem } from '../../lib/error.ts';
 import type { ClusterStatus, Explanation } from '../../operator/api/operator.ts';
-import { ask, order } from './daemon.ts';
-import { confirmOrder, explain, tell } from './dialog.ts';
-import { byId, h, show } from './dom.ts';
+import { ask } from './daemon.ts';
+import { explain, tell } from './dialog.ts';
+import { h } from './dom.ts';
+import { edit } from './editor.ts';
 import type { Facts } from './facts.ts';
 import { targetsOf } from './offers.ts';
+import { confirmOrder } from './order-dialog.ts';
 
 /** `action`, and one of `node`, `group`, `volume` and `code`, come from the button. */
 export async function act(
   { status }: Facts,
-  { action, node = '', group = '', volume = '', code = '' }: DOMStringMap,
+  { action, node = '', group = '', volume = '', code = '', refusal }: DOMStringMap,
 ): Promise<void> {
+  if (refusal !== undefined) return tell('Not possible now', h('p', {}, refusal));
   const [kind, name] = [
     node ? 'node' : volume ? 'volume' : 'group',
     node || volume || group,
@@ -24,11 +27,11 @@ export async function act(
     case 'move':
       return move(status.data, group);
     case 'cleanup':
-      return confirmOrder({
+      return void confirmOrder({
         title: `Clean up ${group}`,
         consequence: `The cluster clears the failure count of ${group}, and tries to start it again.`,
         verb: 'Try again',
-        run: (reason) => order(`/v1/groups/${group}/cleanup`, {}, reason),
+        request: () => ({ path: `/v1/groups/${group}/cleanup` }),
       });
     case 'standby':
     case 'online':
@@ -37,11 +40,11 @@ export async function act(
     case 'stop':
     case 'restart':
     case 'delete':
-      return confirmOrder({
+      return void confirmOrder({
         title: `${GROUP_VERBS[action].label} ${group}`,
         consequence: `${group} ${GROUP_VERBS[action].consequence}`,
         verb: `${GROUP_VERBS[action].label} it`,
-        run: (reason) => order(`/v1/groups/${group}/${action}`, {}, reason),
+        request: () => ({ path: `/v1/groups/${group}/${action}` }),
       });
     case 'resource':
       return orderResource(status.data, group);
@@ -71,7 +74,7 @@ function move(status: ClusterStatus, name: string): void {
     consequence: `${name} stops, and starts on another node. Clients are interrupted meanwhile.`,
     verb: 'Move it',
     choice: h('label', {}, 'To', select),
-    run: (reason) => order(`/v1/groups/${name}/move`, { to: select.value || null }, reason),
+    request: () => ({ path: `/v1/groups/${name}/move`, body: { to: select.value || null } }),
   });
 }
 
@@ -103,8 +106,10 @@ function orderResource({ groups }: ClusterStatus, group: string): void {
     consequence: 'A restart includes the resources that depend on it. The others run on.',
     verb: 'Do it',
     choice: h('div', {}, h('label', {}, 'Resource', resource), h('label', {}, 'Action', verb)),
-    run: (reason) =>
-      order(`/v1/groups/${group}/orders`, { resource: resource.value, verb: verb.value }, reason),
+    request: () => ({
+      path: `/v1/groups/${group}/orders`,
+      body: { resource: resource.value, verb: verb.value },
+    }),
   });
 }
 
@@ -129,7 +134,7 @@ function setMode(kind: keyof typeof CONSEQUENCES, name: string, mode: 'standby' 
     title: `${mode === 'standby' ? 'Standby' : 'Online'}: ${name}`,
     consequence: `${name} ${CONSEQUENCES[kind][mode]}`,
     verb: mode === 'standby' ? 'Set to standby' : 'Set online',
-    run: (reason) => order('/v1/mode', { subject: { kind, [kind]: name }, mode }, reason),
+    request: () => ({ path: '/v1/mode', body: { subject: { kind, [kind]: name }, mode } }),
   });
 }
 
@@ -148,50 +153,4 @@ async function output(group: string): Promise<void> {
   });
   if (data.length === 0) parts.push(h('p', {}, `${group} has not run on any node.`));
   tell(`Output of ${group}`, ...parts);
-}
-
-/** `previewed` is the revision that the text was compared with. */
-type Preview = { lines: string[]; interrupts: boolean; previewed?: string | null };
-
-/**
- * The first click shows the changes. The second click applies them, if neither the text nor the group has changed.
- * After a refusal, the text stays, and the next click shows the changes again.
- */
-async function edit(group: string): Promise<void> {
-  const path = `/v1/groups/${group}/definition`;
-  const area = h(
-    'textarea',
-    { rows: '14', spellcheck: 'false' },
-    (await ask<string>(path)).data,
-  ) as HTMLTextAreaElement;
-  const changes = h('pre', { role: 'status' });
-  let shown: Omit<Preview, 'lines'> & { text: string } = { text: '', interrupts: false };
-  area.addEventListener('input', () => show(byId('confirm'), 'Show changes'));
-  const run = async (reason: string) => {
-    const text = area.value;
-    const dryRun = text !== shown.text || byId('confirm').textContent !== 'Apply';
-    const body = {
-      text,
-      dryRun,
-      yes: shown.interrupts,
-      ...(!dryRun && { previewed: shown.previewed }),
-    };
-    const { data } = await order<Preview>(path, body, reason).catch((error) => {
-      show(changes);
-      show(byId('confirm'), 'Show changes');
-      throw error;
-    });
-    const { lines, interrupts } = data;
-    shown = { ...data, text };
-    show(
-      changes,
-      lines.join('\n') || 'Nothing differs.',
-      interrupts ? `\nThis may interrupt the clients of ${group}.` : '',
-    );
-    show(byId('confirm'), 'Apply');
-    return !dryRun;
-  };
-  const consequence = 'The commands in a definition run as root on every node.';
-  const choice = h('div', {}, h('label', {}, 'Definition', area), changes);
-  confirmOrder({ title: `Edit ${group}`, consequence, verb: 'Show changes', choice, run });
 }

@@ -68,8 +68,8 @@ export const SERVERS = {
     cause:
       'the group still runs, but would stay down or lose data after a stop, so it does not move',
     remedy:
-      'fix what `holdfast why GROUP` names; `holdfast stop GROUP` stops the group anyway, ' +
-      'and it may then stay down or lose data',
+      'correct your edit if the detail names a mistake in it, or fix what `holdfast why GROUP` names; ' +
+      '`holdfast stop GROUP` stops the group anyway, and it may then stay down or lose data',
   },
   SERVICE_RUNNING: {
     cause: 'the service is running, and its data can be replaced only while it is stopped',

@@ -146,7 +146,7 @@ describe('the dashboard', () => {
     await page.locator('.inside li', { hasText: 'failover' }).first().waitFor();
     await page.getByRole('heading', { name: `Needs attention: ${owner}` }).waitFor();
     await page.locator('.line', { hasText: /since \w+ +\d+ \d\d:/ }).waitFor();
-    await page.locator('[data-action=move]:enabled').waitFor();
+    await page.locator('[data-action=move]:not([aria-disabled])').waitFor();
     expect(await page.locator('.chart tr:not(:has(.bar))').count()).toBe(0);
     await picture(page, 'after');
     await page.getByLabel('Colours').selectOption('light');
@@ -298,7 +298,9 @@ describe('the dashboard', () => {
     await page.locator('#verdict', { hasText: 'DAEMON_UNREACHABLE' }).waitFor();
     await page.getByRole('heading', { name: `${seenBy} does not answer` }).waitFor();
     expect(await page.locator('.outdated #groups').isVisible()).toBe(true);
-    expect(await page.locator('#cluster button:enabled').allTextContents()).toEqual([GROUP]);
+    expect(
+      await page.locator('#cluster').getByRole('button', { disabled: false }).allTextContents(),
+    ).toEqual([GROUP]);
     cluster.startDaemon(seenBy);
     await cluster.rejoined(seenBy);
     await page.getByRole('heading', { name: 'Everything is served' }).waitFor();
