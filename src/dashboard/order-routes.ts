@@ -1,4 +1,4 @@
-/** The routes that give an order. Each answers when the cluster has accepted it, and then has it followed to its end. */
+/** The routes that give an order. Each answers once the cluster has accepted it, and has it followed to its end. */
 import { revisionOf } from '../cluster/wanted/revisions.ts';
 import { REQUESTS } from '../operator/api/requests.ts';
 import { STEADY_MS } from '../operator/results/await-result.ts';

@@ -1,4 +1,4 @@
-/** Real daemons, a team's dashboard with two accounts, a browser, and a group whose program fails or hangs on demand. */
+/** Real daemons, a dashboard with two accounts, a browser, and a group whose program fails or hangs on demand. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
