@@ -54,7 +54,7 @@ export async function restart(asked: Asked) {
   return answer;
 }
 
-/** A graceful stop may take longer than one request to the daemon may last. The revision protects an edit in that time. */
+/** A graceful stop may outlast a request to the daemon. The revision protects an edit that comes in that time. */
 export async function deleteGroup(asked: Asked) {
   const { daemon, name: group, author } = asked;
   const revisions = { [group]: revisionOf((await daemon.get('snapshot', {})).data.state, group) };

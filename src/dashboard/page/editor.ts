@@ -4,6 +4,7 @@ import { closeDialog } from './dialog.ts';
 import { byId, h, quiet, show } from './dom.ts';
 import { draftOf, onDraftChange, updateDraft } from './drafts.ts';
 import { confirmOrder } from './order-dialog.ts';
+import { hasFailed } from './order-state.ts';
 import { type Request, refused } from './sent-orders.ts';
 import { NumberedTextArea } from './text-area.ts';
 
@@ -98,7 +99,7 @@ function followDraft(title: string, editor: NumberedTextArea, signal: AbortSigna
   const follow = (): void => {
     const { edit: typed, order: sent } = draftOf(title);
     if (typed !== null && typed.text !== editor.area.value) editor.setText(typed.text);
-    if (sent?.state !== 'failed' || sent.id === visited) return;
+    if (sent === null || !hasFailed(sent) || sent.id === visited) return;
     visited = sent.id;
     const lines = (sent.mistakes ?? []).map(({ line }) => line).filter((line) => line > 0);
     editor.mark(lines);

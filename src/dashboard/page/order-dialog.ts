@@ -5,6 +5,7 @@
 import { closeDialog, closingButton, openDialog } from './dialog.ts';
 import { byId, h, show } from './dom.ts';
 import { draftOf, onDraftChange, updateDraft } from './drafts.ts';
+import { hasFailed } from './order-state.ts';
 import { outcomeView } from './outcome.ts';
 import { type Request, send } from './sent-orders.ts';
 
@@ -48,11 +49,10 @@ export function confirmOrder({ title, consequence, verb, choice, request }: Ques
   const draw = (): void => {
     const { order, edit } = draftOf(title);
     const view = order === null ? [] : outcomeView(order);
-    const isBad = order?.state === 'failed' || order?.state === 'unknown';
+    const isBad = hasFailed(order) || order?.state === 'unknown';
     show(byId('dialog-progress'), ...(isBad ? [] : view));
     show(byId('dialog-error'), ...(isBad ? view : []));
-    const isRunning = order !== null && order.state !== 'failed';
-    show(cancel, isRunning || order?.revision ? 'Close' : 'Cancel');
+    show(cancel, order === null || order.state === 'refused' ? 'Cancel' : 'Close');
     confirm.ariaDisabled = String(isBusy());
     if (order?.state === 'done' && edit === null) closeDialog();
   };
@@ -70,7 +70,7 @@ export function confirmOrder({ title, consequence, verb, choice, request }: Ques
   // The operator has read this failure. That of an edit stays with its text.
   signal.addEventListener('abort', () => {
     const { order, edit } = draftOf(title);
-    if (order?.state === 'failed' && edit === null) updateDraft(title, { order: null });
+    if (hasFailed(order) && edit === null) updateDraft(title, { order: null });
   });
   draw();
   return signal;

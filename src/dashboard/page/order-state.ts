@@ -6,11 +6,15 @@ export type Mistake = Readonly<{ line: number; code: string; detail: string; rem
 export type OrderState = Readonly<{
   /** The page chooses it, so that it can ask for an order whose answer it has missed. */
   id: string;
-  /** `unknown`: the order may or may not have taken effect. */
-  state: 'waiting' | 'done' | 'failed' | 'unknown';
+  /** `refused`: the cluster has not accepted it. `unknown`: the order may or may not have taken effect. */
+  state: 'waiting' | 'done' | 'refused' | 'failed' | 'unknown';
   /** The current step, or the result. */
   text: string;
   mistakes?: readonly Mistake[];
   /** The revision that an edit has left behind. Missing if another edit has come since. */
   revision?: string;
 }>;
+
+export function hasFailed(order: OrderState | null): boolean {
+  return order?.state === 'failed' || order?.state === 'refused';
+}

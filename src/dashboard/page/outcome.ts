@@ -5,6 +5,7 @@ import type { Mistake, OrderState } from './order-state.ts';
 export const OUTCOMES: Readonly<Record<OrderState['state'], { tone: Tone; word: string }>> = {
   waiting: { tone: 'off', word: 'In progress' },
   done: { tone: 'good', word: 'Done' },
+  refused: { tone: 'bad', word: 'Refused' },
   failed: { tone: 'bad', word: 'Failed' },
   unknown: { tone: 'warn', word: 'Result unknown' },
 };

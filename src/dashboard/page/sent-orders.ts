@@ -35,7 +35,7 @@ export async function send(title: string, { path, body = {} }: Request): Promise
 export function refused(title: string, error: Error, id?: string): void {
   const mistakes = error instanceof Refusal ? error.mistakes : [];
   const text = error instanceof Refusal && mistakes.length > 0 ? error.detail : error.message;
-  const failed = { id: id ?? crypto.randomUUID(), state: 'failed', text, mistakes } as const;
+  const failed = { id: id ?? crypto.randomUUID(), state: 'refused', text, mistakes } as const;
   const { edit } = draftOf(title);
   // The refusal describes the other edit, so the next preview may compare the text with that one.
   if (edit !== null && error.name === 'REVISION_MISMATCH')

@@ -17,6 +17,10 @@ import {
 vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: LIMIT_MS });
 
 const SECRET = '# hunter2';
+const FAILING = `      - name: extra # mine
+        type: application
+        command: [/bin/sh, -c, 'echo "${LAST_WORDS}" >&2; exit 1']
+`;
 const CONTINUE = `Continue editing ${WEB}`;
 
 let stage: Stage;
@@ -83,12 +87,12 @@ test.each([
 
 test('an edit that is rolled back stays open, with the error of the program and the text', async () => {
   const page = await stage.open();
-  const typed = await type(page, (text) => text.replace('MODE: good', 'MODE: broken # mine'));
+  const typed = await type(page, (text) => `${text}${FAILING}`);
   await apply(page);
   const error = await textWith(page, '#dialog-error', 'the edit is rolled back');
   expect(error.split(LAST_WORDS)).toHaveLength(2);
   expect(withoutRevision(await textOf(page))).toBe(withoutRevision(typed));
-  expect(await visitedLine(page)).toBe(lineOf(typed, 'name: app'));
+  expect(await visitedLine(page)).toBe(lineOf(typed, 'name: extra'));
   expect(await violationsOf(page)).toEqual([]);
   await picture(page, 'failed-edit');
   await page.setViewportSize({ width: 390, height: 740 });
@@ -99,7 +103,7 @@ test('an edit that is rolled back stays open, with the error of the program and 
   await textWith(page, '#notices', /Edit web: failed.*rolled back/s);
   await picture(page, 'failed-edit-notice');
   await press(page, CONTINUE);
-  await page.getByLabel('Definition').fill((await textOf(page)).replace('broken # mine', 'good'));
+  await page.getByLabel('Definition').fill((await textOf(page)).replace(FAILING, ''));
   await apply(page);
   await textWith(page, '#notices', 'Edit web: done');
   expect(await stored(page)).not.toContain('MODE');
@@ -107,14 +111,14 @@ test('an edit that is rolled back stays open, with the error of the program and 
 
 test('a failed edit that stays in force can be corrected in the same editor', async () => {
   const page = await stage.open();
-  await type(page, (text) => text.replaceAll('/bin/sh', '/bin/false'));
+  await type(page, (text) => text.replace('MODE: good', 'MODE: broken'));
   await apply(page);
-  await textWith(page, '#dialog-error', 'not rolled back');
+  expect(await textWith(page, '#dialog-error', 'not rolled back')).toContain(LAST_WORDS);
   await page
     .getByLabel('Definition')
-    .fill((await textOf(page)).replaceAll('/bin/false', '/bin/sh'));
+    .fill((await textOf(page)).replace('MODE: broken', 'MODE: good'));
   await press(page, 'Show changes');
-  await textWith(page, '#changes', '/bin/sh');
+  await textWith(page, '#changes', 'broken → good');
   await picture(page, 'preview');
   await press(page, 'Apply');
   await textWith(page, '#notices', /Edit web: done\s+web is served/);
