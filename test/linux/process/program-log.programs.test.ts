@@ -10,6 +10,7 @@ import { readLog } from '../../../src/linux/process/read-output.ts';
 
 const MIB = 1024 * 1024;
 const GAP = 'holdfast: some output is missing here, because its log was rotated or cut\n';
+/** Must be ext4 or XFS. */
 const DISK = '/var/tmp';
 const TMPFS = '/dev/shm';
 

@@ -5,6 +5,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Parameter } from '../../../src/cluster/definition.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { ProgramLog } from '../../../src/linux/process/program-log.ts';
+import { readLog } from '../../../src/linux/process/read-output.ts';
 import type { ActionContext, ResourceAgent } from '../../../src/resources/agent.ts';
 import { ApplicationAgent } from '../../../src/resources/programs/application/agent.ts';
 import { OcfAgent } from '../../../src/resources/programs/ocf/agent.ts';
@@ -46,7 +47,8 @@ function stage(
   const expectOnlyInLog = async (told: string) => {
     expect(told).not.toContain(CARD);
     expect(told).toContain(POINTER);
-    const log = () => ProgramLog.at(join(directory, 'db', `${name}.log`)).tail(0, 4_096);
+    const log = async () =>
+      (await readLog(ProgramLog.at(join(directory, 'db', `${name}.log`)), '')).text;
     await until(async () => (await log()).includes(CARD), { what: 'the log has the card' });
   };
   return { agent, definition, context, act, touch, expectOnlyInLog };
