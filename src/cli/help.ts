@@ -125,16 +125,23 @@ To test a virtual MAC, the command sends a few frames from a second MAC address.
 security may then shut the port down. For a mirror, the command loads the kernel modules, and reads
 the label of this node's leg. For a replicated database, it connects to the other node's server.
 It changes nothing else.`,
-  timeline: `Draws one bar for each phase of a failover. The clocks of two nodes are never compared: the first
-phase on another node is drawn where the previous phase ended. For a volume, the chart shows the
-recovery after a node was expelled.
+  timeline: `Draws a failover, move or restart from the last moment of service to the next, with a bar for each
+resource and each wait. The figures add up to the whole. "0 ms of 40 ms" means that a step took
+40 ms, but ran beside a longer one. For a volume, the chart shows the recovery after a node was
+expelled.
 
   holdfast timeline ledger --last 3
   holdfast timeline --svg failover.svg`,
   history: `Every node keeps the same 512 most recent entries. Each command is recorded with the operator's name
-and uid, and with the reason from --because.
+and uid, and with the reason from --because. Apart from those, each group keeps its own outages.
+--outages covers the last year unless you name a time, and never counts unknown time as served.
 
-  holdfast history --group ledger --limit 20`,
+A time is a date (2026-12-18, which means its beginning), '2026-12-18 17:05', 'Dec 18 17:05:09',
+17:05, today, yesterday, or an age such as 90min, 12h, 30d or 2w. It is local unless it has a zone.
+
+  holdfast history --group ledger --limit 20
+  holdfast history --since yesterday
+  holdfast history --outages --since 2026-11-01 --until 2026-12-01`,
   watch: `With --after, you can resume on any node. Each entry of the history is printed exactly once.`,
   'cluster plan': `The events for --if:
   "NODE dies"          "NODE returns"       "NODE standby"

@@ -14,6 +14,7 @@ import { addLongHelp, visibleVerbs } from './help.ts';
 import type { LoadDaemon } from './local.ts';
 import { collect, count, duration, durationOption, integer, waiting } from './option-values.ts';
 import { Parser } from './parser.ts';
+import { pointInTime } from './point-in-time.ts';
 import { SERVICE_FILE, USUAL_DIRECTORY } from './setup/systemd-unit.ts';
 
 type Action = (context: CommandContext, ...args: never[]) => Promise<ExitCode>;
@@ -151,12 +152,15 @@ function addExplanations(program: Command, act: Act): void {
     .option('--node <node>', 'read from this node (default: the one that ran the group last)')
     .option('--resource <resource>', 'only this resource')
     .action(act(() => import('./inspect/logs.ts'), 'logs'));
-  command(program, 'timeline [group-or-volume]', 'chart how long the last failover took')
-    .option('--last <count>', 'the number of failovers', count, 1)
+  command(program, 'timeline [group-or-volume]', 'chart where the time of the last outage went')
+    .option('--last <count>', 'the number of outages', count, 1)
     .option('--svg <file>', 'write the newest chart to an SVG file; - means stdout')
     .action(act(() => import('./inspect/timeline.ts'), 'timeline'));
-  command(program, 'history', 'show recent failovers, changes and commands')
-    .option('--limit <count>', 'the number of entries', count, 50)
+  command(program, 'history', 'show recent events, or the outages of a year')
+    .option('--outages', 'list the outages instead, with the availability of each group')
+    .option('--since <time>', 'only from this time on', pointInTime)
+    .option('--until <time>', 'only before this time', pointInTime)
+    .option('--limit <count>', 'the number of entries (default: 50; with --since, all)', count)
     .option('--group <group>', 'only entries about this group')
     .option('--volume <volume>', 'only entries about this volume')
     .option('--node <node>', 'only entries about this node')

@@ -17,6 +17,7 @@ import { lockRequestSchema } from './file-locks/schema.ts';
 import { imagePinFields } from './image-pin.ts';
 import { mirrorFields } from './mirror.ts';
 import { generationSchema } from './mirror-generation.ts';
+import { accountSchema } from './outages/schema.ts';
 import { dataRecordSchema, dataStampSchema } from './service-data.ts';
 import { timeoutsSchema } from './timing.ts';
 
@@ -49,6 +50,7 @@ export type Evidence = z.infer<typeof evidenceSchema>;
 
 export const phaseTimingSchema: z.ZodType<PhaseTiming> = fields({
   phase: z.enum(PHASES),
+  resource: name.optional(),
   node: name,
   startedMs: finite,
   durationMs: finite,
@@ -220,6 +222,8 @@ export const commandSchema = z.discriminatedUnion('kind', [
     leaseRemainderMs: finite,
     /** The earlier owners are dark. This wait suffices, unless a machine still answers for an address. */
     shortWaitMs: finite.optional(),
+    /** Only for the record of outages: no node could take the group for this long. */
+    blockedMs: finite.optional(),
     /** The phases `detect` and `elect`, on the leader's clock. */
     timings,
   }),
@@ -265,6 +269,7 @@ export const commandSchema = z.discriminatedUnion('kind', [
     clean: z.boolean(),
     /** The processes that the owner has killed, although they were no part of the group. Missing: none. */
     killed: text.optional(),
+    account: accountSchema.optional(),
     /** `guardian` needs the secret whose hash was committed for this epoch. */
     proof: z.enum(['owner', 'guardian']),
     secret: text.nullable(),
@@ -355,6 +360,7 @@ export const commandSchema = z.discriminatedUnion('kind', [
     unservedMs: finite,
     lastedMs: finite,
     isPlanned: z.boolean(),
+    account: accountSchema.optional(),
   }),
   // The leader did not know when this epoch last served, but this node does. Only the history keeps it.
   kind('last-served', { group: name, epoch, node: name, unservedMs: finite }),

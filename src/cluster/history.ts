@@ -1,6 +1,7 @@
 /** Writes the history. It is for people, and it forgets: what a decision needs stands in the rest of the state. */
 import type { PhaseTiming } from '../lib/phases.ts';
 import { acceptGroup, clipped, type GroupRule, type Line } from './apply/result.ts';
+import { withDecisionRecorded } from './outages/records.ts';
 import {
   type ClusterState,
   type HistoryEntry,
@@ -33,8 +34,9 @@ export function withLine(
   return { ...state, history: [...state.history, entry].slice(-limit) };
 }
 
-/** Adds new timings to the epoch's `assigned` line, if the history still has it. */
-export const report: GroupRule<'report'> = (state, group, command) => {
+/** Adds new timings to the epoch's `assigned` line, if the history still has it, and to the record of the outage. */
+export const report: GroupRule<'report'> = (before, group, command) => {
+  const state = withDecisionRecorded(before, command);
   const at = state.history.findLastIndex(
     (entry) =>
       entry.event === 'assigned' && entry.group === command.group && entry.epoch === group.epoch,

@@ -9,6 +9,7 @@
 import { isEqual } from '../lib/equal.ts';
 import type { Command } from './command.ts';
 import { isMirror, isReplicated } from './mirror.ts';
+import { hasRecordFields } from './outages/older-members.ts';
 import { withoutRights } from './service-data.ts';
 import type { ClusterState } from './state.ts';
 import { FIRST_LEVEL, olderLevelNeeded } from './upgrade/levels.ts';
@@ -72,6 +73,9 @@ export const KILLED_LEVEL = 4;
  */
 export const GUARD_LEVEL = 4;
 
+/** From this level on, each group has a record of its outages, and the reports of owners name their resources. */
+export const RECORD_LEVEL = 4;
+
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'pin-image': CONTAINER_LEVEL,
 };
@@ -83,6 +87,7 @@ export function levelNeeded(command: Command): number {
   if (command.kind === 'set-witness' && command.address?.startsWith('disk:iqn.')) return WWID_LEVEL;
   if ('withRepairs' in command) return REPAIRS_LEVEL;
   if (hasNewerGuard(command)) return GUARD_LEVEL;
+  if (hasRecordFields(command)) return RECORD_LEVEL;
   if ('killed' in command) return KILLED_LEVEL;
   if (namesReplicated(command)) return REPLICATED_LEVEL;
   if (namesReadReplica(command)) return READ_REPLICA_LEVEL;

@@ -36,6 +36,7 @@ import { fileLocksSchema } from './file-locks/schema.ts';
 import { imagePinSchema } from './image-pin.ts';
 import { FIRST_LEVEL } from './level.ts';
 import { mirrorStateSchema } from './mirror.ts';
+import { outageRecordSchema } from './outages/schema.ts';
 import { serviceDataSchema } from './service-data.ts';
 import { timingSchema } from './timing.ts';
 
@@ -351,7 +352,7 @@ export const volumeStateSchema = fields({
 });
 export type VolumeState = z.infer<typeof volumeStateSchema>;
 
-export const historyEntrySchema = fields({
+export const historyEntryFields = {
   /** The index of the log entry that made this line. */
   index: counter,
   group: name.nullable(),
@@ -448,7 +449,8 @@ export const historyEntrySchema = fields({
   clean: z.boolean().optional(),
   /** The wall clock in the log entry, in milliseconds since 1970. */
   atMs: finite.optional(),
-});
+};
+const historyEntrySchema = fields(historyEntryFields);
 export type HistoryEntry = z.infer<typeof historyEntrySchema>;
 
 export const stateSchema = fields({
@@ -487,6 +489,8 @@ export const stateSchema = fields({
   lastPairing: counter.optional(),
   /** For people only: it forgets, so no decision may read it. */
   history: list(historyEntrySchema, HISTORY_LIMIT),
+  /** By group, also only for people (`outages/`). Missing: no group has a record, or the level is too low. */
+  outages: table(outageRecordSchema).optional(),
   /** The committed feature level (`level.ts`). */
   level: counter,
   /** Groups and volumes that were deleted and not defined again. No configuration file brings them back. */

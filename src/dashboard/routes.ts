@@ -11,7 +11,7 @@ import { cleanText } from '../lib/clean-text.ts';
 import { HoldfastError, hasCode } from '../lib/error.ts';
 import type { ClusterEvent } from '../operator/api/operator.ts';
 import { digestOf } from '../operator/api/status-digest.ts';
-import { whyGroup, whyNode } from '../operator/explain/why.ts';
+import { OUTAGES_FOR_WHY, whyGroup, whyNode } from '../operator/explain/why.ts';
 import { whyVolume } from '../operator/explain/why-volume.ts';
 import { type Asked, demand, isVisible, status, visiblePart } from './asked.ts';
 import { define, definition } from './definition-routes.ts';
@@ -38,7 +38,7 @@ const ROUTES: Readonly<Record<string, Route>> = {
   'GET /v1/timeline': [null, timelines],
   'GET /v1/latency': [null, ({ daemon }) => daemon.get('latency', {})],
   'GET /v1/members/NAME/why': [null, (asked) => why(asked, whyNode)],
-  'GET /v1/groups/NAME/why': ['look', (asked) => why(asked, whyGroup)],
+  'GET /v1/groups/NAME/why': ['look', explainGroup],
   'GET /v1/volumes/NAME/why': ['look', (asked) => why(asked, whyVolume)],
   // A program may print a password, so `look` is not enough.
   'GET /v1/groups/NAME/output': ['move', output],
@@ -107,6 +107,11 @@ async function why(asked: Asked, explain: typeof whyGroup) {
   const data = explain(now.data, past.data, asked.name);
   if (data === null) throw new HoldfastError('UNKNOWN_SUBJECT', { name: asked.name });
   return { ...now, data };
+}
+
+async function explainGroup(asked: Asked) {
+  const { data } = await asked.daemon.get('outages', { group: asked.name, ...OUTAGES_FOR_WHY });
+  return await why(asked, (now, past, name) => whyGroup(now, past, name, data[0]?.outages));
 }
 
 /** The end of each resource's output on the owner, and on the previous one, which may say why the group has moved. */

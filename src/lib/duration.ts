@@ -1,13 +1,15 @@
 /** Durations for people: the one way in which the command line, the log and the dashboard write them. */
 import type { Millis } from './ids.ts';
 
-/** As people say them: `12 ms`, `4.2 s`, `1 min 23 s`, `3 h 5 min`. */
+/** As people say them: `12 ms`, `4.2 s`, `1 min 23 s`, `3 h 5 min`, `2 d 7 h`. */
 export function durationText(ms: Millis): string {
   if (ms < 1_000) return `${Math.round(ms)} ms`;
   if (ms < 60_000) return `${(ms / 1_000).toFixed(1)} s`;
   const minutes = Math.floor(ms / 60_000);
   if (minutes < 60) return `${minutes} min ${Math.floor((ms % 60_000) / 1_000)} s`;
-  return `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
+  const hours = Math.floor(minutes / 60);
+  if (hours < 48) return `${hours} h ${minutes % 60} min`;
+  return `${Math.floor(hours / 24)} d ${hours % 24} h`;
 }
 
 /** Exact, as in a file: `250ms`, `2s`, `1min`. */

@@ -2,7 +2,7 @@ import type { Millis, NodeId } from './ids.ts';
 
 /**
  * The phases of a failover, in order. One constant list for logs, metrics, timeline, CLI, simulator
- * and benchmarks: a phase that is missing here exists nowhere.
+ * and benchmarks: a phase that is missing here exists nowhere. Stored records of outages hold positions in it.
  */
 export const PHASES = [
   'detect',
@@ -24,6 +24,8 @@ export type Phase = (typeof PHASES)[number];
  */
 export type PhaseTiming = {
   readonly phase: Phase;
+  /** Missing: the phase is the leader's or a volume's, or an older release has measured it. */
+  readonly resource?: string | undefined;
   readonly node: NodeId;
   readonly startedMs: Millis;
   readonly durationMs: Millis;

@@ -5,10 +5,11 @@
  * operation, and the compiler reports an operation that has none.
  */
 
+import { recordOf } from '../cluster/outages/records.ts';
 import type { News } from '../daemon/effects.ts';
 import type { Runtime } from '../daemon/runtime.ts';
 import type { ClusterEvent, ClusterStatus, Daemon } from './api/operator.ts';
-import type { OperatorContext } from './context.ts';
+import { type OperatorContext, stateOf } from './context.ts';
 import type { Metrics } from './metrics/metrics.ts';
 import * as apply from './orders/apply.ts';
 import { afterFounding } from './orders/founding.ts';
@@ -57,7 +58,11 @@ export function createOperatorView(
     ownStatus: () => clusterStatus(runtime, version),
     metrics: () =>
       sharedAnswers.get('metrics', () =>
-        metrics.text(clusterStatus(runtime, version), runtime.driver.replica.appliedIndex),
+        metrics.text(
+          clusterStatus(runtime, version),
+          runtime.driver.replica.appliedIndex,
+          (group) => recordOf(stateOf(runtime), group)?.totals,
+        ),
       ),
     subscribe(listener) {
       listeners.add(listener);

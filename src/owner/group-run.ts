@@ -346,7 +346,7 @@ export class GroupRun {
       this.proof.answer(slot);
       return;
     }
-    this.timings.set(definition.name, timingsOf(this.options, slot.class, end));
+    this.timings.set(definition.name, timingsOf(this.options, slot, end));
     if (slot.class === 'disk') this.report({ kind: 'fenced', disk: definition.name });
     if (this.awaitsPowerFenced && isPowerFence(definition))
       this.report({ kind: 'power-fenced', bootId: this.options.bootId });

@@ -1,7 +1,6 @@
 /** The commands and phase timings that a run reports to the cluster. */
 
 import type { Command, CommandOf } from '../cluster/command.ts';
-import type { ResourceClass } from '../cluster/definition.ts';
 import type { Millis } from '../lib/ids.ts';
 import type { Phase, PhaseTiming } from '../lib/phases.ts';
 import { LONGEST_PROGRAM_MESSAGE, shortened } from '../lib/shortened.ts';
@@ -37,12 +36,13 @@ export function repairOf(
 
 /** The phases that one start is worth; an application has more, since it runs and may recover before it answers. */
 export function timingsOf(
-  { node, incarnation }: Reporter,
-  kind: ResourceClass,
+  { node, incarnation }: Pick<Reporter, 'node' | 'incarnation'>,
+  { definition: { name: resource }, class: kind }: Pick<Resource, 'definition' | 'class'>,
   { startedMs, endedMs, spawnedMs, hasRecovered }: ActionEnd,
 ): readonly PhaseTiming[] {
   const timing = (phase: Phase, fromMs: Millis, toMs: Millis): PhaseTiming => ({
     phase,
+    resource,
     node,
     incarnation,
     startedMs: fromMs,

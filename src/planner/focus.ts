@@ -59,6 +59,12 @@ export class Focus {
       }));
   }
 
+  /** For how long no node could take the group, as of the last plan. 0: it waits for something else. */
+  blockedMs(group: GroupId, now: Millis): Millis {
+    if (this.waits.get(group)?.code !== 'NO_ELIGIBLE_NODE') return 0;
+    return Math.round(now - (this.sinceMs.get(group) ?? now));
+  }
+
   /** Call after each plan. */
   planned(input: PlannerInput, output: PlannerOutput): void {
     const { state, focus, now } = input;
@@ -107,8 +113,8 @@ export function groupsChanged(
   after: ClusterState,
   named: GroupId | null,
 ): readonly GroupId[] | undefined {
-  // No rule for a group reads the history, the counter of epochs or the record of keys.
-  const unread = ['history', 'lastEpoch', 'issuedKeys'];
+  // No rule for a group reads the history, the outages, the counter of epochs or the record of keys.
+  const unread = ['history', 'outages', 'lastEpoch', 'issuedKeys'];
   const changed = (Object.keys(after) as (keyof ClusterState)[]).filter(
     (field) => !unread.includes(field) && after[field] !== before[field],
   );

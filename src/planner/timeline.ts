@@ -1,11 +1,11 @@
 /**
- * Builds the timelines of past failovers from the history (src/README.md, "Phases of a failover").
+ * Adds the phases of a takeover up (src/README.md, "Phases of a failover"), and finds the recoveries of volumes in the history.
  *
  * Clocks of two nodes are never subtracted. The total adds up, for each clock, the time from its first to its last
  * timing. So parallel phases count once, and the commit's way from the leader to the owner is not included.
  */
 
-import type { Evidence, Reason } from '../cluster/command.ts';
+import type { Reason } from '../cluster/command.ts';
 import type { HistoryEntry } from '../cluster/state.ts';
 import type { Epoch, GroupId, Millis, NodeId } from '../lib/ids.ts';
 import { PHASES, type Phase, type PhaseTiming } from '../lib/phases.ts';
@@ -25,33 +25,25 @@ export type Timeline = {
   readonly phasesMs: Readonly<Partial<Record<Phase, Millis>>>;
 };
 
-/** One for each assignment that the history still knows, oldest first. With `volumes`, also for each expulsion. */
-export function timelines(
+export function measured(
+  timings: readonly PhaseTiming[],
+): Pick<Timeline, 'timings' | 'totalMs' | 'phasesMs'> {
+  return {
+    timings: timings.toSorted(byPhase),
+    totalMs: totalMs(timings),
+    phasesMs: phasesMs(timings),
+  };
+}
+
+/** One for each expulsion that the history still knows, with the index of its entry. Oldest first. */
+export function recoveries(
   history: readonly HistoryEntry[],
-  { volumes = false } = {},
-): readonly Timeline[] {
-  const byEpoch = Map.groupBy(history, ({ epoch }) => epoch);
-  return history.flatMap((line, at) => {
-    if (volumes && line.event === 'volume-expelled') return [recovery(line, history.slice(at))];
-    if (line.event !== 'assigned' || line.group === null || line.node === null) return [];
-    const { group, epoch, node, from } = line;
-    const later = byEpoch.get(epoch)?.filter((other) => other.group === group) ?? [];
-    const timings = later.flatMap((other) => other.timings).toSorted(byPhase);
-    const parts = [line.evidence === null ? '' : asText(line.evidence), outcomeOf(later)];
-    return [
-      {
-        group,
-        epoch,
-        from,
-        to: node,
-        reason: line.reason ?? 'boot',
-        evidence: parts.filter((part) => part !== '').join('; '),
-        timings,
-        totalMs: totalMs(timings),
-        phasesMs: phasesMs(timings),
-      },
-    ];
-  });
+): readonly { index: number; timeline: Timeline }[] {
+  return history.flatMap((line, at) =>
+    line.event === 'volume-expelled'
+      ? { index: line.index, timeline: recovery(line, history.slice(at)) }
+      : [],
+  );
 }
 
 /** No timing covers the wait for the expelled member's lease, or a retry. The times of the entries show those. */
@@ -92,7 +84,7 @@ function totalMs(timings: readonly PhaseTiming[]): Millis {
 }
 
 /** Of the total, what no phase accounts for: nothing was done then but to wait. */
-export function waitedMs(timings: readonly PhaseTiming[]): Millis {
+function waitedMs(timings: readonly PhaseTiming[]): Millis {
   return onEachClock(timings, (ofClock) => {
     const inOrder = ofClock.toSorted((a, b) => a.startedMs - b.startedMs);
     let until = inOrder[0]?.startedMs ?? 0;
@@ -137,19 +129,4 @@ function extentMs(timings: readonly PhaseTiming[]): Millis {
 
 function byPhase(a: PhaseTiming, b: PhaseTiming): number {
   return PHASES.indexOf(a.phase) - PHASES.indexOf(b.phase);
-}
-
-function outcomeOf(lines: readonly HistoryEntry[]): string {
-  const failed = lines.find(({ event }) => event === 'takeover-failed');
-  const served = lines.some(({ event }) => event === 'serving');
-  if (failed === undefined) return served ? '' : 'not served yet';
-  return served ? `given back later: ${failed.detail}` : `the takeover failed: ${failed.detail}`;
-}
-
-function asText({ kind, observer, perInterconnectMs, detail }: Evidence): string {
-  const silences = Object.entries(perInterconnectMs).map(
-    ([over, silentMs]) => `${over} ${Math.round(silentMs)} ms`,
-  );
-  const silent = silences.length === 0 ? '' : ` (silent: ${silences.join(', ')})`;
-  return `${kind}, seen by ${observer}${silent}${detail === '' ? '' : `: ${detail}`}`;
 }

@@ -5,7 +5,7 @@ import { assertDefined } from '../../src/lib/assert.ts';
 import { estimateText } from '../../src/operator/explain/entry.ts';
 import { createMetrics } from '../../src/operator/metrics/metrics.ts';
 import { clusterStatus } from '../../src/operator/status/status.ts';
-import { timelines } from '../../src/planner/timeline.ts';
+import { groupTimelines } from '../../src/operator/status/timelines.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
 import { ScenarioCluster } from '../tools/simulation/scenario-cluster.ts';
 import { groupNamed } from './a-group.ts';
@@ -37,7 +37,9 @@ describe('the phase `detect`', () => {
     const beganMs = cluster.clock.now();
     cluster.machine('node1')[fault]();
     await until(() => isServedIn(2));
-    const { phasesMs } = assertDefined(timelines(observer.driver.replica.state.history)[1], 'one');
+    const { state } = observer.driver.replica;
+    const [newest] = groupTimelines(state, assertDefined(state.groups['g'], 'g'), 0, 1);
+    const { phasesMs } = assertDefined(newest, 'a timeline').build();
     return { detectMs: phasesMs.detect, sinceFaultMs: cluster.clock.now() - beganMs };
   }
 

@@ -1,8 +1,9 @@
-/** The outages in the history, against the pauses that the client of a simulated cluster has seen. */
+/** The recorded outages, against the pauses that the client of a simulated cluster has seen. */
 import { expect, it } from 'vitest';
+import { recordOf } from '../../src/cluster/outages/records.ts';
 import { type Reach, ROUND_MS, SILENT_ROUNDS } from '../../src/detector/client-network.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
-import { lengthOf, periodsOf } from '../../src/operator/explain/periods.ts';
+import { outagesIn, summaryOf } from '../../src/operator/status/outages.ts';
 import { clusterStatus } from '../../src/operator/status/status.ts';
 import { INTERCONNECTS } from '../tools/simulation/cluster.ts';
 import { startChecked } from '../tools/simulation/expect-promises.ts';
@@ -29,10 +30,10 @@ async function serving(options: ScenarioClusterOptions = { nodes: 3 }) {
   await untilServed();
   await cluster.clock.advance(3_000);
   const outages = () => {
-    const entries = cluster.history.filter(({ group }) => group === 'g');
-    return periodsOf({ entries, oldestMs: 0, owner: null }).flatMap((period) =>
-      period.kind === 'outage' ? lengthOf(period, period.startMs) : [],
-    );
+    const replicas = cluster.machines.map(({ driver }) => driver.replica);
+    const newest = replicas.reduce((a, b) => (a.appliedIndex >= b.appliedIndex ? a : b));
+    // The first one is the group's first start.
+    return outagesIn(recordOf(newest.state, 'g'), 0).slice(1).map(summaryOf);
   };
   /** Returns how long the client has waited, and the outages since the start. */
   async function suffer(begin: () => void, end: () => void) {
@@ -59,13 +60,13 @@ it.each([
   ['the owner is left alone', ['node2', 'node3'], ['node2']],
   ['the owner and the majority are lost, and the owner returns', ['node1', 'node2'], ['node1']],
   ['the owner and the majority are lost, and another node returns', ['node1', 'node2'], ['node2']],
-])('the history has the whole outage if %s', async (_, lost, back) => {
+])('the record has the whole outage if %s', async (_, lost, back) => {
   const { suffer, each, boot } = await serving();
   const { waitedMs, outages } = await suffer(
     () => each('powerOff', ...lost),
     () => boot(...back),
   );
-  expect(outages).toEqual([{ knownMs: expect.any(Number), unknownMs: 0 }]);
+  expect(outages).toMatchObject([{ isPlanned: false, unknownMs: 0 }]);
   expect(Math.abs(waitedMs - (outages[0]?.knownMs ?? 0))).toBeLessThan(CLIENT_LAG_MS);
 });
 

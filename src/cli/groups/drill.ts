@@ -85,7 +85,7 @@ async function failOver(
     throw new HoldfastError('DRILL_FAILED', { group, detail });
   }
   const answer = await context.client.call('timelines', { group });
-  const timeline = answer.data.at(-1);
+  const timeline = answer.data.findLast(({ outage }) => (outage?.takeovers ?? 0) > 0);
   if (timeline === undefined)
     throw new HoldfastError('BAD_ANSWER', { detail: `no timeline of ${group}` });
   const over = overruns(timeline, budgets);

@@ -1,18 +1,33 @@
 /** Renders the history as a table, and an event as one line. */
 
-import type { HistoryEntry } from '../../cluster/state.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
-import type { WatchedEvent } from '../../operator/api/operator.ts';
+import type { AnswerOf, HistoryLine, WatchedEvent } from '../../operator/api/operator.ts';
 import { entryText, localTime } from '../../operator/explain/entry.ts';
 import { votersText } from '../../raft/witness/voter.ts';
 import { type Cell, renderTable } from './table.ts';
-import type { Terminal } from './terminal.ts';
+import { type Terminal, wrapped } from './terminal.ts';
+
+/** What the answer lacks at its beginning. */
+export function renderHistoryGaps(
+  terminal: Terminal,
+  { omitted, droppedBeforeMs }: AnswerOf<'history'>,
+  group: string | undefined,
+): readonly string[] {
+  if (omitted !== undefined)
+    return [`${omitted} older entries are not shown. Raise --limit to see them.`];
+  if (droppedBeforeMs === undefined) return [];
+  const command = `holdfast history --outages${group === undefined ? '' : ` --group ${group}`}`;
+  const text =
+    `The entries before ${localTime(droppedBeforeMs)} were dropped, because all groups share one short history. ` +
+    `Outages are kept apart: \`${command}\` lists them.`;
+  return wrapped(text, terminal.width);
+}
 
 export function renderHistory(
   terminal: Terminal,
-  entries: readonly HistoryEntry[],
+  entries: readonly HistoryLine[],
 ): readonly string[] {
-  if (entries.length === 0) return ['nothing has happened yet'];
+  if (entries.length === 0) return ['the history has no such entry'];
   const rows = entries.map((entry): readonly Cell[] => [
     String(entry.index),
     entry.atMs === undefined ? '-' : localTime(entry.atMs),

@@ -14,6 +14,7 @@ import type { Command, CommandEnvelope } from '../command.ts';
 import { lastServed, repair, report, resumed, withLine } from '../history.ts';
 import { inheritInitiators, setInitiators } from '../initiators.ts';
 import { isTooNew, levelNeeded } from '../level.ts';
+import { withOutagesRecorded } from '../outages/records.ts';
 import { extensionOf, groupOf, memberOf } from '../queries.ts';
 import { withRepairCounted } from '../repairs.ts';
 import { type ClusterState, HISTORY_LIMIT, type MemberState } from '../state.ts';
@@ -64,7 +65,8 @@ export function applyEntry(
   if (line === null || ('by' in command && isEqual(before, state))) return { state, outcome };
   const dated = 'unservedMs' in command ? { ...line, unservedMs: command.unservedMs } : line;
   const counted = withRepairCounted({ before, after: state }, command, atMs);
-  return { state: withLine(counted, dated, { index, atMs, limit: historyLimit }), outcome };
+  const after = withLine(counted, dated, { index, atMs, limit: historyLimit });
+  return { state: withOutagesRecorded({ before, after }, command), outcome };
 }
 
 /** Applies a command without a date, to see what it would do. */

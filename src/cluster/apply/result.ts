@@ -68,7 +68,7 @@ export function clipped(detail: string): string {
 }
 
 /** A copy of the table with one new value. For 1000 entries, the loop is four times as fast as a spread. */
-function withEntry<T>(
+export function withEntry<T>(
   table: Readonly<Record<string, T>>,
   name: string,
   value: T,

@@ -7,7 +7,7 @@
  * - `group-handover.ts`: what the guardian keeps for the next daemon, which follows `owner/adoption.ts`.
  * - `planned-stop.ts`: the flush of a healthy group before its stop.
  * - `group-changes.ts`: the edits, restarts and reloads that operators order within the epoch.
- * - `service-record.ts` and `resource-report.ts`: what the history and the heartbeats say about the group.
+ * - `service-record.ts` and `resource-report.ts`: what the record of outages and the heartbeats say about the group.
  *
  * The guardian tears the group down if this process cannot. It learns what to undo before the first action begins.
  *
@@ -172,6 +172,8 @@ export class OwnedGroup extends Part<keyof Node> {
 
   step(event: OwnedGroupEvent, now: Millis): readonly Effect[] {
     if ('lastedMs' in event) this.service.doubt(now - (event.lastedMs ?? 0));
+    if (event.kind === 'action-done' || event.kind === 'broken')
+      this.service.account.note(event, this.context, this.run.runs);
     switch (event.kind) {
       case 'deadline':
         if (now >= this.cover.hardMs) this.follow(this.cover.lose(), now);
@@ -430,7 +432,11 @@ export class OwnedGroup extends Part<keyof Node> {
   private inherit(event: OfKind<NodeEvent, 'inherited'>, now: Millis): void {
     const { state, dispensable, idle, changed } = event.handover;
     const adopts = { canFreeze: event.canFreeze === true };
-    this.service.inherit(inheritedServiceEndMs(event, this.node.config.timeouts), now);
+    this.service.inherit(
+      inheritedServiceEndMs(event, this.node.config.timeouts),
+      this.context.node,
+      now,
+    );
     this.stepRun({ kind: 'begin', adopts, dispensable, idle, changed }, now);
     this.stepRun({ kind: 'unmanaged', resources: state.unmanaged }, now);
     this.follow(this.cover.inherit(event, this.lapseRule, now), now);
@@ -596,7 +602,8 @@ export class OwnedGroup extends Part<keyof Node> {
   private dated(command: CommandOf<'stopped'>, now: Millis): Command {
     this.recordService(now);
     const unservedMs = this.service.unservedMs(now);
-    return unservedMs === null ? command : { ...command, unservedMs };
+    const account = this.service.account.take(now);
+    return { ...command, account, ...(unservedMs !== null && { unservedMs }) };
   }
 
   private sendHeldReport(): void {

@@ -1,14 +1,19 @@
 /**
- * Writes into a command how long its group has not been served, so that the history can tell when an outage began.
+ * Writes into a command how long its group has not been served, so that the record can tell when an outage began.
  *
  * The entry's own date is of no use for that: without a majority, it may come hours after the failure. The commands
  * carry a duration and no time, because the clocks of two nodes need not agree.
  */
 import type { Command, CommandOf } from '../../cluster/command.ts';
+import { RECORD_LEVEL } from '../../cluster/level.ts';
+import { hasRecordFields, withoutRecordFields } from '../../cluster/outages/older-members.ts';
 import { groupOf } from '../../cluster/queries.ts';
+import type { ClusterState } from '../../cluster/state.ts';
 import { stallOf } from '../../detector/reach.ts';
 import { localGroup, nodeView } from '../../detector/view.ts';
 import type { Millis } from '../../lib/ids.ts';
+import type { Proposal } from '../../planner/bootstrap.ts';
+import type { Focus } from '../../planner/focus.ts';
 import type { Context } from '../context.ts';
 
 const ENDINGS = ['assign', 'release', 'stopped', 'takeover-failed', 'expired'] as const;
@@ -19,8 +24,27 @@ function mayEndService(command: Command): command is CommandOf<(typeof ENDINGS)[
 
 /** An owner's report, after it has waited this long for a leader. */
 export function aged(command: Command, waitedMs: Millis): Command {
-  if (!('unservedMs' in command) || typeof command.unservedMs !== 'number') return command;
-  return { ...command, unservedMs: Math.round(command.unservedMs + waitedMs) };
+  const older = (ms: Millis) => Math.round(ms + waitedMs);
+  const { unservedMs, account } = command as Partial<CommandOf<'stopped'>>;
+  const steps = account?.steps.map((step) => ({ ...step, agoMs: older(step.agoMs) }));
+  return {
+    ...command,
+    ...(typeof unservedMs === 'number' && { unservedMs: older(unservedMs) }),
+    ...(steps && { account: { ...account, steps } }),
+  } as Command;
+}
+
+/** Leaves out what the previous release would refuse, as long as it may be a member. */
+export function forAllMembers(command: Command, { level }: ClusterState): Command {
+  return level < RECORD_LEVEL && hasRecordFields(command) ? withoutRecordFields(command) : command;
+}
+
+/** An assignment says how long no node could take the group. Call it before the focus learns of the new plan. */
+export function withBlockedTime(proposal: Proposal, focus: Focus, now: Millis): Proposal {
+  const { command } = proposal;
+  const blockedMs = command.kind === 'assign' ? focus.blockedMs(command.group, now) : 0;
+  if (command.kind !== 'assign' || blockedMs === 0) return proposal;
+  return { ...proposal, command: { ...command, blockedMs } };
 }
 
 /** The leader adds what it knows to a command that ends a group's service, unless the owner has done so. */

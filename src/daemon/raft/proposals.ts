@@ -32,7 +32,7 @@ import { Part } from '../context.ts';
 import { type Asker, type Effect, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 import { FINAL_OBJECTIONS, type Objection, objectionTo } from '../planner/objections.ts';
-import { aged, dated, lateDateFor } from './outage-dates.ts';
+import { aged, dated, forAllMembers, lateDateFor } from './outage-dates.ts';
 
 export type ProposalsEvent =
   | OfKind<NodeEvent, 'propose' | 'propose-refused' | 'turn-ended'>
@@ -213,7 +213,8 @@ export class Proposals extends Part<
     if (now < pending.nextTryMs) return [];
     pending.nextTryMs = now + Math.min(1_000, config.timeouts.electionTimeoutMs);
     if (this.waitsForLevel(pending.command)) return [];
-    const command = aged(pending.command, now - pending.submittedMs);
+    const allowed = forAllMembers(pending.command, this.node.replica.state);
+    const command = aged(allowed, now - pending.submittedMs);
     if (leads) return this.append({ ...request, command }, now, wallMs);
     if (raft.leader === null) return [];
     const { origin: from, ...ids } = request;

@@ -67,6 +67,7 @@ import { RollbackGuard } from '../members/rollback-guard.ts';
 import { Cover } from '../owner/cover.ts';
 import { GroupChanges } from '../owner/group-changes.ts';
 import { GroupHandover } from '../owner/group-handover.ts';
+import { InterruptionAccount } from '../owner/interruption-account.ts';
 import { LateStops } from '../owner/late-stops.ts';
 import { LocalGroups } from '../owner/local-groups.ts';
 import { OwnedGroup } from '../owner/owned-group.ts';
@@ -136,6 +137,7 @@ const CLASSES: Readonly<Record<string, { readonly prototype: object }>> = {
   GroupHandover,
   PlannedStop,
   ServiceRecord,
+  InterruptionAccount,
   GroupResources,
   GroupRun,
   Action,

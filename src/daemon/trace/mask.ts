@@ -25,6 +25,7 @@ export class Mask {
   readonly #aliases: Map<number, Map<string, string>> | null;
   /** Every checkpoint holds the whole log, so each entry is masked only once. */
   #masked = new WeakMap<Uint8Array, string>();
+  readonly #kept = new WeakSet<Uint8Array>();
 
   constructor(purpose: 'record' | 'replay') {
     this.#aliases = purpose === 'record' ? new Map() : null;
@@ -43,14 +44,17 @@ export class Mask {
   field(key: string, value: unknown): unknown {
     if (typeof value === 'string') return FREE_TEXT.has(key) ? stars(value) : value;
     if (key === 'chunk' && value instanceof Uint8Array) return new Uint8Array(value.length);
+    // The outages of a group keep their free text outside these bytes.
+    if (key === 'packed' && value instanceof Uint8Array) this.#kept.add(value);
     if (key !== 'parameters' || !isTable(value)) return value;
     // A group or a node may be named "parameters" too. Each of those has a nested object.
     if (Object.values(value).some(isTable)) return value;
     return mapFields(value, (name, child) => (KEPT.has(name) ? child : this.#alias(child)));
   }
 
-  /** A log entry or a snapshot, masked, in base64. Other bytes become zeros. */
+  /** A log entry or a snapshot, masked, in base64. Other bytes become zeros, unless they are `packed` outages. */
   bytes(bytes: Uint8Array): string {
+    if (this.#kept.has(bytes)) return Buffer.from(bytes).toString('base64');
     const known = this.#masked.get(bytes);
     if (known !== undefined) return known;
     const decoded = tryDecode(bytes);
@@ -63,7 +67,7 @@ export class Mask {
 
   #deep(value: unknown): unknown {
     if (Array.isArray(value)) return value.map((child) => this.#deep(child));
-    if (!isTable(value)) return value;
+    if (!isTable(value) || value instanceof Uint8Array) return value;
     return mapFields(value, (key, child) => this.#deep(this.field(key, child)));
   }
 

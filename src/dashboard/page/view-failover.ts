@@ -2,7 +2,7 @@
 
 import { durationText } from '../../lib/duration.ts';
 import type { Timeline } from '../../operator/api/operator.ts';
-import { timelineChart, waitsOf } from '../../operator/explain/chart/timeline-chart.ts';
+import { timelineChart } from '../../operator/explain/chart/timeline-chart.ts';
 import { outageSentence } from '../../operator/explain/periods.ts';
 import { type Child, h, quiet } from './dom.ts';
 
@@ -31,9 +31,7 @@ export function failoverView(timelines: readonly Timeline[], epoch: string): rea
 
 function chartView(timeline: Timeline): readonly Child[] {
   const chart = timelineChart(timeline);
-  const waits = waitsOf(chart).map((wait) => ({ ...wait, phase: 'waiting', node: null }));
-  const bars = [...chart.bars, ...waits].sort((a, b) => a.offsetMs - b.offsetMs);
-  const rows = bars.map(({ phase, node, offsetMs, durationMs }) => {
+  const rows = chart.bars.map(({ phase, node, offsetMs, durationMs }) => {
     const bar = h('div', {
       class: node === null ? 'bar hollow' : 'bar',
       role: 'img',

@@ -37,8 +37,8 @@ export const OPERATOR = {
     remedy: 'write it again on this node with mode 0600; `detail` says what is wrong',
   },
   NO_TIMELINE: {
-    cause: 'the history contains no failover of this group',
-    remedy: 'see `holdfast history`; it keeps only the newest entries',
+    cause: 'no failover of this group is recorded',
+    remedy: 'see `holdfast history --outages`',
   },
   UNKNOWN_SUBJECT: {
     cause: 'no group, volume or member has this name',

@@ -54,7 +54,7 @@ export const OPERATIONS = {
   timelines: {
     route: 'GET /v1/timeline',
     summary:
-      'The failovers and the recoveries of volumes in the history, with the duration of each phase',
+      'The failovers and restarts of groups, and the recoveries of volumes, with the duration of each phase',
     input: 'Timelines',
     data: 'Timeline[]',
   },
@@ -63,6 +63,12 @@ export const OPERATIONS = {
     summary: 'The newest entries of the replicated history',
     input: 'History',
     data: 'HistoryEntry[]',
+  },
+  outages: {
+    route: 'GET /v1/outages',
+    summary: 'The outages of each group in a time, and its availability',
+    input: 'Outages',
+    data: 'OutageReport[]',
   },
   startGroup: {
     route: 'POST /v1/groups/{group}/start',

@@ -7,6 +7,7 @@ import type { REQUESTS, RequestName } from './requests.ts';
 import type { Answer, ClusterEvent, SCHEMAS, SchemaName } from './schemas.ts';
 
 export type { OperationName } from './operations.ts';
+export type * from './outage-schemas.ts';
 export type * from './requests.ts';
 export type * from './schemas.ts';
 

@@ -23,6 +23,17 @@ const flag = (meaning: string) => z.boolean().default(false).describe(meaning);
 
 export const name = z.string().min(1).max(64);
 const count = z.string().regex(/^[1-9][0-9]{0,3}$/, 'expected a number from 1 to 9999');
+const newest = (what: string, usual: number) =>
+  count
+    .default(String(usual))
+    .describe(`the number of ${what} counted from the newest`)
+    .transform(Number);
+const time = z
+  .string()
+  .regex(/^\d{1,15}$/, 'expected milliseconds since 1970')
+  .transform(Number)
+  .optional()
+  .describe('in milliseconds since 1970');
 const mirror = name.nullable().default(null).describe("null: the group's only mirror");
 /** The server checks the rest of each definition, after its size. `openapi.ts` describes both of its forms. */
 const definitions = (limit: Limit) => z.array(z.looseObject({})).max(limit.most, limitText(limit));
@@ -59,15 +70,24 @@ export const REQUESTS = {
       .describe('true: ask a majority first')
       .transform((text) => text === 'true'),
   }),
-  Timelines: z.strictObject({ group: name.optional() }),
+  Timelines: z.strictObject({
+    group: name.optional().describe('or a volume'),
+    limit: newest('timelines,', 200),
+  }),
   History: z.strictObject({
-    limit: count
-      .default('50')
-      .describe('the number of entries, counted from the newest')
-      .transform(Number),
+    limit: newest('entries,', 50),
     group: name.optional().describe('only entries about this group'),
     volume: name.optional().describe('only entries about this volume'),
     node: name.optional().describe('only entries about this node'),
+    sinceMs: time,
+    untilMs: time,
+  }),
+  Outages: z.strictObject({
+    limit: newest('outages, for each group,', 50),
+    group: name.optional().describe('default: all groups'),
+    node: name.optional().describe('list only the outages in which this node had a part'),
+    sinceMs: time.describe('in milliseconds since 1970; default: a year before `untilMs`'),
+    untilMs: time,
   }),
   Move: z.strictObject({
     to: name.nullable().default(null).describe('null: the cluster chooses the node'),

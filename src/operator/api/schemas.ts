@@ -26,6 +26,7 @@ import { PHASES } from '../../lib/phases.ts';
 import { counter, epoch, fields, name, table } from '../../lib/schema.ts';
 import { diskSchema, growthFields, outputFields, trialResultsSchema } from '../../mesh/question.ts';
 import { LOG_PROBLEMS } from '../../raft/log-store.ts';
+import { outage, outageReport, outageSummary } from './outage-schemas.ts';
 
 const text = z.string();
 const list = <T>(element: z.ZodType<T>): z.ZodType<readonly T[]> => z.array(element);
@@ -38,6 +39,12 @@ const envelope = fields({
   answeredBy: name,
   stale: z.boolean().describe('true: no majority answered in time, so the data may be out of date'),
   appliedIndex: counter,
+  droppedBeforeMs: millis
+    .optional()
+    .describe('only for the history: it has dropped the entries before this time, since 1970'),
+  omitted: counter
+    .optional()
+    .describe('only for the history: older entries that `limit` has left out'),
   data: z.unknown(),
 });
 export type Answer<T> = Omit<z.infer<typeof envelope>, 'data'> & { readonly data: T };
@@ -387,17 +394,23 @@ const timeline = fields({
   to: name,
   reason: reasonSchema,
   evidence: text,
-  timings: list(phaseTimingSchema).describe('each on the monotonic clock of its own node'),
-  totalMs: millis,
+  timings: list(phaseTimingSchema).describe(
+    'of the last takeover; compare `startedMs` only among the timings of one node',
+  ),
+  totalMs: millis.describe('of these timings; `outage` has the whole length'),
   phasesMs: z.partialRecord(z.enum(PHASES), millis),
-  outage: fields({ knownMs: millis, unknownMs: millis })
-    .optional()
-    .describe(
-      'the whole outage that this takeover has ended; in `unknownMs`, no node knows whether the group was served',
-    ),
+  outage: outage.optional().describe('missing for a volume'),
   overruns: list(overrun).optional().describe("phases that exceeded the group's current budgets"),
 });
 export type Timeline = z.infer<typeof timeline>;
+
+const historyLine = fields({
+  ...state.historyEntryFields,
+  outage: outageSummary
+    .optional()
+    .describe('the outage that this entry has ended; in an event, also the one that goes on'),
+});
+export type HistoryLine = z.infer<typeof historyLine>;
 
 const latencyStatus = fields({
   node: name,
@@ -559,7 +572,7 @@ const atMs = millis.optional().describe('when it happened, in milliseconds since
 const clusterEvent = z.union([
   fields({ kind: z.literal('log-problem'), atMs, problem: logProblem }),
   fields({ kind: z.literal('witness'), atMs, problem: witnessProblem }),
-  fields({ kind: z.literal('history'), entry: state.historyEntrySchema }),
+  fields({ kind: z.literal('history'), entry: historyLine }),
   fields({ kind: z.literal('leader'), atMs, leader: name.nullable(), term: counter }),
   // `outgoing` is empty unless the voters are changing.
   fields({
@@ -589,7 +602,8 @@ export const SCHEMAS = {
   GroupStatus: groupStatus,
   VolumeStatus: volumeStatus,
   Timeline: timeline,
-  HistoryEntry: state.historyEntrySchema,
+  HistoryEntry: historyLine,
+  OutageReport: outageReport,
   LatencyStatus: latencyStatus,
   Explanation: explanation,
   NodeDisks: nodeDisks,

@@ -7,12 +7,14 @@ import type { Epoch, Millis } from '../../lib/ids.ts';
 import type {
   FailoverEstimate,
   GroupStatus,
+  HistoryLine,
   MemberStatus,
   MirrorStatus,
   MountStatus,
   VolumeStatus,
   WitnessStatus,
 } from '../api/operator.ts';
+import { causesText, isFirstStart, outagePhrase, partsText } from './outage.ts';
 
 const REPAIR_TEXTS = {
   restart: 'began to restart',
@@ -36,7 +38,7 @@ export function stoppedText({ group, mode, why }: GroupStatus): string | null {
 /** The history mentions the beginning of an outage if its entry came at least this much later. */
 const LATE_ENTRY_MS: Millis = 1_000;
 
-export function entryText(entry: HistoryEntry): string {
+export function entryText(entry: HistoryLine): string {
   const text = (entry.isReplicated && replicatedText(entry)) || eventText(entry);
   return `${text}${lastServiceText(entry)}`;
 }
@@ -70,7 +72,7 @@ function replicatedText({ event, node, detail }: HistoryEntry): string | null {
   }
 }
 
-function eventText(entry: HistoryEntry): string {
+function eventText(entry: HistoryLine): string {
   const { event, node, from, reason, detail } = entry;
   const who = node ?? 'no node';
   const aim = node === null ? '' : ` to ${node}`;
@@ -118,7 +120,7 @@ function eventText(entry: HistoryEntry): string {
       return `other data were accepted for ${detail}`;
     case 'serving':
       if (entry.upTo !== undefined) return `${who} brought it up to ${entry.upTo}, for maintenance`;
-      return `served by ${who}${entry.timings.length === 0 ? '' : ', '}${phasesText(entry.timings)}${more}`;
+      return `served by ${who}${afterText(entry)}${inParentheses(partsText(entry.timings))}`;
     case 'edited':
       return `${who} reported that ${detail}`;
     case 'ordered':
@@ -128,6 +130,8 @@ function eventText(entry: HistoryEntry): string {
     case 'repair':
       return `${who} ${REPAIR_TEXTS[entry.repair?.action ?? 'restart']} ${entry.repair?.resource}${more}`;
     case 'resumed': {
+      if (entry.outage !== undefined && entry.interruption?.count === 1)
+        return `served by ${who} again${afterText(entry)}: ${causesText(entry.outage)}`;
       const { lastedMs = 0, count = 1 } = entry.interruption ?? {};
       const what = count === 1 ? 'an interruption of' : `${count} interruptions within`;
       return `served by ${who} again, after ${what} ${durationText(lastedMs)}`;
@@ -217,6 +221,10 @@ function eventText(entry: HistoryEntry): string {
     case 'volume-running':
       return `mounted on ${detail}`;
   }
+}
+
+function afterText({ outage }: HistoryLine): string {
+  return outage === undefined || isFirstStart(outage) ? '' : `, after ${outagePhrase(outage)}`;
 }
 
 function stopText(who: string, { detail, clean }: HistoryEntry): string {
@@ -335,10 +343,6 @@ function evidenceText({ evidence }: HistoryEntry): string {
   if (evidence.kind === 'boot' || evidence.kind === 'operator')
     return inParentheses(evidence.detail);
   return `; ${evidence.kind}, seen by ${evidence.observer}${silent}${detail}`;
-}
-
-export function phasesText(timings: HistoryEntry['timings']): string {
-  return timings.map(({ phase, durationMs }) => `${phase} ${durationText(durationMs)}`).join(', ');
 }
 
 export function estimateText(

@@ -10,22 +10,19 @@ import { durationText } from '../../lib/duration.ts';
 import { isProblemCode } from '../../lib/error.ts';
 import { OWNER_RESTARTED } from '../../lib/give-back.ts';
 import { PROBLEMS } from '../../lib/problems.ts';
-import { waitedMs } from '../../planner/timeline.ts';
-import type { ClusterStatus, GroupStatus, Sentence } from '../api/operator.ts';
+import type { ClusterStatus, GroupStatus, Outage, Sentence } from '../api/operator.ts';
 import {
   entryText,
   failureText,
   inParentheses,
   isSwitchover,
-  phasesText,
+  localTime,
   reasonText,
   servedEpochs,
 } from './entry.ts';
 import { type History, NEWEST, now, proven, quoted } from './explanation.ts';
+import { causesText, outageName, outagePhrase, partsText } from './outage.ts';
 import { pauseAdvice } from './why-timeouts.ts';
-
-/** Shorter pauses lie between any two phases, and need no explanation. */
-const NOTABLE_WAIT_MS = 250;
 
 /** How the newest epoch came about, and what its owner has done since. */
 export function epochEvidence(
@@ -45,7 +42,7 @@ export function epochEvidence(
     ...(reboots.length > 0 ? reboots : unconfirmed(members, group, own, assigned)),
     ...volumeFences(group, history, assigned),
     ...ofEpoch('fenced').map((entry) => fenced(group, entry)),
-    ...ofEpoch('serving').map((entry) => served(group, assigned, entry)),
+    ...ofEpoch('serving').map((entry) => served(entry)),
     ...repairs,
     ...ofEpoch('stopped').map(quoted),
     ...pauseAdvice(returnAfter(history, assigned), timeouts),
@@ -193,17 +190,18 @@ function fenced({ mirrors = [] }: GroupStatus, entry: HistoryEntry): Sentence {
   return proven(entry, `${node} reserved ${disk}, which now refuses writes of older epochs.`);
 }
 
-function served(group: GroupStatus, assigned: HistoryEntry, serving: HistoryEntry): Sentence {
+function served(serving: HistoryEntry): Sentence {
   if (serving.upTo !== undefined) return proven(serving, `${entryText(serving)}.`);
-  const timings = [...assigned.timings, ...serving.timings];
-  const parts = [`${serving.node} began to answer clients.`];
-  if (timings.length > 0) parts.push(`Phases: ${phasesText(timings)}.`);
-  if (waitedMs(timings) >= NOTABLE_WAIT_MS) {
-    const until = `until the old owner could no longer ${hasAddress(group) ? 'use the address' : 'serve'}`;
-    const what = assigned.from === null ? 'between the phases' : until;
-    parts.push(`The other ${durationText(waitedMs(timings))} were spent waiting ${what}.`);
-  }
-  return proven(serving, parts.join(' '));
+  return proven(serving, `${serving.node} began to answer clients.`);
+}
+
+/** The record keeps these facts when other groups have pushed the entries out of the history. */
+export function outageEvidence(outage: Outage): Sentence {
+  const { startMs, endMs, index, parts } = outage;
+  const spent = parts === null || parts.length < 2 ? '' : ` The time went to: ${partsText(parts)}.`;
+  const what = `${outagePhrase(outage)} (${outageName(outage)}) from ${localTime(startMs)}`;
+  const text = `${endMs === null ? 'So far, it has' : 'It has had'} ${what}. Cause: ${causesText(outage)}.${spent}`;
+  return { text, index, atMs: endMs ?? undefined };
 }
 
 export type Failures = GroupStatus['failures'];

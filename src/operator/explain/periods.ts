@@ -232,7 +232,7 @@ function detectionMs({ event, timings }: HistoryEntry): Millis | undefined {
   return phases.reduce((sum, { durationMs }) => sum + durationMs, 0);
 }
 
-export type OutageLength = NonNullable<Timeline['outage']>;
+export type OutageLength = Pick<NonNullable<Timeline['outage']>, 'knownMs' | 'unknownMs'>;
 
 export function lengthOf({ startMs, endMs, knownFromMs }: Outage, nowMs: number): OutageLength {
   const totalMs = Math.max(0, (endMs ?? nowMs) - startMs);

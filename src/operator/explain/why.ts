@@ -6,8 +6,8 @@
 
 import { failureText } from '../../cluster/apply/edits.ts';
 import { exceptFor } from '../../cluster/rollback.ts';
-import type { HistoryEntry } from '../../cluster/state.ts';
 import { durationText } from '../../lib/duration.ts';
+import { isPlannedCause } from '../../lib/outage.ts';
 import { spaceUseIn } from '../../lib/space-use.ts';
 import { STOPS_PLANNED_MOVES } from '../../lib/standby-warnings.ts';
 import { conditionText, votesOf } from '../api/alerts.ts';
@@ -16,11 +16,11 @@ import type {
   Explanation,
   GroupStatus,
   MemberStatus,
+  Outage,
   Sentence,
 } from '../api/operator.ts';
 import {
   inParentheses,
-  isSwitchover,
   linkTroubles,
   mountText,
   stoppedText,
@@ -35,6 +35,7 @@ import {
   meaningOf,
   objections,
   openFailures,
+  outageEvidence,
 } from './evidence.ts';
 import {
   explanation,
@@ -74,11 +75,15 @@ const WANTED = [
 /** The output of a program says more than these codes do. */
 const OF_PROGRAMS = /^(APPLICATION_|START_TIMED_OUT|RECOVERY_FAILED|STEP_FAILED)/;
 
-/** Returns null if there is no such group. */
+/** The outage that has brought the group to its owner is usually among these, however long ago it was. */
+export const OUTAGES_FOR_WHY = { sinceMs: 0, limit: 10 } as const;
+
+/** Returns null if there is no such group. `outages` are its newest ones, oldest first. */
 export function whyGroup(
   status: ClusterStatus,
   history: History,
   name: string,
+  outages: readonly Outage[] = [],
 ): Explanation | null {
   const group = status.groups.find((candidate) => candidate.group === name);
   if (group === undefined) return null;
@@ -86,9 +91,15 @@ export function whyGroup(
   const ofCluster = history.filter((entry) => entry.group === null && entry.node === null);
   const failures = openFailures(own, group);
   const isFailing = status.quorate && failureLine(group) !== null;
+  const takeover = outages.findLast(
+    ({ epoch, takeovers }) => epoch === group.epoch && takeovers > 0,
+  );
+  const notable = outages.filter((outage) => outage === takeover || outage === outages.at(-1));
   const sentences = [
     ...waitSentences(group).map(now),
     ...epochEvidence(status, history, group),
+    // The answer says so if no node can tell.
+    ...notable.filter((outage) => status.quorate || outage.endMs !== null).map(outageEvidence),
     ...failureEvidence(own, group, failures),
     ...[...new Set(failures.map(({ code }) => code))].flatMap(meaningOf),
     ...(isFailing ? afterFailures(group) : []),
@@ -110,7 +121,7 @@ export function whyGroup(
     group.mode !== 'standby' && status.mode !== 'standby' && group.extension === undefined;
   const outage = status.quorate && isWanted ? mirrorOutage(group, own) : null;
   if (outage !== null) return explanation({ kind: 'group', name, ...outage, sentences });
-  const answer = group.served ? servedAnswer(status, own, group) : outageAnswer(status, group);
+  const answer = group.served ? servedAnswer(status, group, takeover) : outageAnswer(status, group);
   const remedies = groupRemedies(status, group, failures);
   return explanation({ kind: 'group', name, answer, remedies, sentences });
 }
@@ -143,7 +154,11 @@ function lastRollback({ failedEdit }: GroupStatus): readonly string[] {
   ];
 }
 
-function servedAnswer(status: ClusterStatus, own: History, group: GroupStatus): readonly string[] {
+function servedAnswer(
+  status: ClusterStatus,
+  group: GroupStatus,
+  takeover: Outage | undefined,
+): readonly string[] {
   const served = `${group.group} is served by ${group.owner} in epoch ${group.epoch}.`;
   if (group.unsafeRestart) return [served, `It does not move, because ${group.unsafeRestart}.`];
   const trouble = group.why === '' ? unwell(group)[0] : `It waits: ${group.why}.`;
@@ -154,21 +169,28 @@ function servedAnswer(status: ClusterStatus, own: History, group: GroupStatus): 
       `Clients may not reach it: ${group.owner} has lost the other nodes on the clients' network.`,
       'The nodes cannot tell which of them is at fault, so the group stays.',
     ];
-  const assigned = own.find(({ event, epoch }) => event === 'assigned' && epoch === group.epoch);
-  return [served, ...(assigned ? [arrival(assigned)] : []), outlook(status, group)];
+  const isFirstOwner = group.previousOwner === null;
+  const came = takeover
+    ? [arrival(takeover, group)]
+    : isFirstOwner
+      ? ['It was started there.']
+      : [];
+  return [served, ...came, outlook(status, group)];
 }
 
-function arrival({ from, node, reason, evidence }: HistoryEntry): string {
-  if (reason === 'boot' || from === null) return 'It was started there.';
-  if (isSwitchover({ reason, evidence })) return `${from} stopped it gracefully, so it moved.`;
-  if (reason === 'restart' && evidence?.kind === 'operator')
+/** How the group came to its owner. The evidence has the details. */
+function arrival({ from, isPlanned, cause }: Outage, { owner }: GroupStatus): string {
+  if (from === null || cause.kind === 'stop') return 'It was started there.';
+  if (isPlanned && cause.kind === 'shutdown') return `${from} stopped it gracefully, so it moved.`;
+  if (isPlanned && cause.kind === 'restart' && from === owner)
     return 'It was restarted there, as planned.';
-  if (reason === 'restart' || from === node) return 'It was started there again.';
-  if (reason === 'move') return `It was moved there from ${from}.`;
-  if (evidence?.detail.includes('PRIMARY_CRASHED'))
+  if (from === owner) return 'It was started there again.';
+  if (isPlanned) return `It was moved there from ${from}.`;
+  if (isPlannedCause(cause)) return `It was to leave ${from} as planned, but that failed at first.`;
+  if (cause.code === 'PRIMARY_CRASHED')
     return `It failed over, because its database crashed on ${from}.`;
-  const cause = evidence?.kind === 'reported' ? 'could not keep it' : 'stopped answering';
-  return `It failed over, because ${from} ${cause}.`;
+  const isLost = cause.kind === 'node-lost' || cause.kind === 'daemon-lost';
+  return `It failed over, because ${from} ${isLost ? 'stopped answering' : 'could not keep it'}.`;
 }
 
 /** Where a served group could go. */

@@ -8,6 +8,8 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 import { repairFields } from '../../cluster/command.ts';
 import type { Leg } from '../../cluster/mirror.ts';
+import type { Sums } from '../../cluster/outages/schema.ts';
+import { NO_SUMS } from '../../cluster/outages/sums.ts';
 import type { GroupPhase, HistoryEntry } from '../../cluster/state.ts';
 import type { News } from '../../daemon/effects.ts';
 import type { LinkState } from '../../detector/heartbeat.ts';
@@ -42,7 +44,7 @@ export function createMetrics({ build, processMetrics = true }: Options = {}) {
   if (processMetrics) observeProcess(registry);
   const count = newsCounter(registry);
   /** All metrics, with the gauges set from `status`. */
-  const collect = (status: ClusterStatus, appliedIndex: number): Registry => {
+  const collect = (status: ClusterStatus, appliedIndex: number, totalsOf?: TotalsOf): Registry => {
     // Each scrape makes new gauges, so no series outlives its subject.
     const scrape = Registry.merge([registry]);
     const gauge = gaugesOf(scrape);
@@ -51,13 +53,17 @@ export function createMetrics({ build, processMetrics = true }: Options = {}) {
     showNode(gauge, status, appliedIndex);
     showLapses(scrape, status);
     showGroups(gauge, status);
+    showOutages(scrape, status, totalsOf);
     showMirrors(gauge, status);
     showVolumes(gauge, status);
     return scrape;
   };
   /** The text exposition format, version 0.0.4. */
-  const text = (status: ClusterStatus, appliedIndex: number): Promise<string> =>
-    collect(status, appliedIndex).metrics();
+  const text = (
+    status: ClusterStatus,
+    appliedIndex: number,
+    totalsOf?: TotalsOf,
+  ): Promise<string> => collect(status, appliedIndex, totalsOf).metrics();
   return { count, collect, text };
 }
 
@@ -196,6 +202,32 @@ function showGroups(gauge: Gauges, { groups }: ClusterStatus): void {
       const state = /^FILESYSTEM_(FILLING|FULL)$/.exec(code ?? '')?.[1]?.toLowerCase();
       if (holdsFiles({ type }) && state !== undefined) short.set({ group, name, state }, 1);
     }
+  }
+}
+
+type TotalsOf = (group: string) => Sums | undefined;
+
+/** Each node has the same totals, and they survive its restart. A late report may turn unknown time into known. */
+function showOutages(registry: Registry, { groups }: ClusterStatus, totalsOf?: TotalsOf): void {
+  const counter = (name: string, help: string) =>
+    new Counter({
+      name: `holdfast_${name}`,
+      help,
+      labelNames: ['group', 'planned'],
+      registers: [registry],
+    });
+  const count = counter('outages_total', 'The outages of the group that have ended');
+  const seconds = counter('outage_seconds_total', 'Their length, without the unknown time');
+  const unknownHelp =
+    'The time in those outages in which no node knows whether the group was served';
+  const unknown = gaugesOf(registry)('outage_unknown_seconds', unknownHelp, 'group');
+  for (const { group } of groups) {
+    const { planned, unplanned, plannedMs, unplannedMs, unknownMs } = totalsOf?.(group) ?? NO_SUMS;
+    count.inc({ group, planned: 'true' }, planned);
+    count.inc({ group, planned: 'false' }, unplanned);
+    seconds.inc({ group, planned: 'true' }, plannedMs / 1000);
+    seconds.inc({ group, planned: 'false' }, unplannedMs / 1000);
+    unknown.set({ group }, unknownMs / 1000);
   }
 }
 

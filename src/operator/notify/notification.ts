@@ -8,9 +8,8 @@ import { SEVERITIES } from '../../config/types.ts';
 import { isGiveBack } from '../../lib/give-back.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import { plannedText } from '../api/alerts.ts';
-import type { Alert, ClusterStatus, Verdict } from '../api/operator.ts';
+import type { Alert, ClusterStatus, HistoryLine, OutageSummary, Verdict } from '../api/operator.ts';
 import { entryText, subjectText } from '../explain/entry.ts';
-import { interruptionsIn } from '../explain/planned.ts';
 import { problemText } from '../explain/problem-line.ts';
 import type { AlertReport } from './alert-watch.ts';
 
@@ -32,6 +31,8 @@ export type Notification = {
   readonly epoch: number;
   /** The log index. It is null for alerts. */
   readonly index: number | null;
+  /** The outage that the event belongs to, or has ended. */
+  readonly outage?: OutageSummary;
   /** As in `holdfast status`, all of one level. At most 32 are listed. */
   readonly dangers?: readonly Alert[];
   /** With `dangers`. True: they are over, and the severity is `info`. */
@@ -64,15 +65,11 @@ const SEVERITY_OF: Partial<Readonly<Record<HistoryEntry['event'], Severity>>> = 
 
 type Sender = { readonly cluster: string; readonly from: NodeId };
 
-/** Returns null for an event that needs no notification. `isPlanned` is about the group's interruption. */
-export function notificationOf(
-  entry: HistoryEntry,
-  { cluster, from }: Sender,
-  isPlanned = interruptionsIn([entry]).isPlanned(entry.group),
-): Notification | null {
+/** Returns null for an event that needs no notification. */
+export function notificationOf(entry: HistoryLine, { cluster, from }: Sender): Notification | null {
   const usual = SEVERITY_OF[entry.event];
   if (usual === undefined) return null;
-  const { index, group, volume, node, epoch, event, reason } = entry;
+  const { index, group, volume, node, epoch, event, reason, outage } = entry;
   const failedOver = event === 'assigned' && reason === 'failover';
   const subject = subjectText(entry);
   return {
@@ -81,21 +78,22 @@ export function notificationOf(
     from,
     severity: failedOver || isGiveBack(entry) ? 'warning' : usual,
     topic: [event, group ?? volume ?? '', node ?? ''].join('/'),
-    text: `${cluster}: ${subject}${effectText(entry, isPlanned)}${entryText(entry)}`,
+    text: `${cluster}: ${subject}${effectText(entry)}${entryText(entry)}`,
     group,
     ...(volume && { volume }),
     node,
     epoch,
     index,
+    ...(outage && { outage }),
   };
 }
 
 /** What the clients experience. Empty if the entry's own text says that, and for the first start. */
-function effectText(entry: HistoryEntry, isPlanned: boolean | undefined): string {
-  const { event, from, reason } = entry;
+function effectText(entry: HistoryLine): string {
+  const { event, from, reason, outage } = entry;
   if (event === 'takeover-failed') return isGiveBack(entry) ? '' : 'unplanned outage: ';
   if (event !== 'assigned' || from === null) return '';
-  if (!isPlanned) return 'unplanned outage: ';
+  if (!outage?.isPlanned) return 'unplanned outage: ';
   return reason === 'boot' ? 'planned ' : 'planned interruption: ';
 }
 

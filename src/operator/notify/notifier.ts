@@ -11,7 +11,6 @@ import type { AlarmClock } from '../../lib/clock.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import { withDeadline } from '../../linux/deadline.ts';
 import type { ClusterEvent, ClusterStatus, NotificationTrial } from '../api/operator.ts';
-import { Interruptions } from '../explain/planned.ts';
 import { AlertWatch, LOOK_EVERY_MS } from './alert-watch.ts';
 import { type Notification, notificationOf, notificationOfAlerts } from './notification.ts';
 import { Outbox, type Receiver } from './outbox.ts';
@@ -40,7 +39,6 @@ export class Notifier {
   readonly #options: NotifierOptions;
   readonly #outboxes: readonly Outbox[];
   readonly #alerts = new AlertWatch();
-  readonly #interruptions = new Interruptions();
   #startedMs: Millis = 0;
   #incarnation = 0;
   #leads = false;
@@ -133,9 +131,7 @@ export class Notifier {
     const { cluster, node, clock } = this.#options;
     if (event.kind === 'leader') this.#leader(event.leader);
     if (event.kind !== 'history') return;
-    this.#interruptions.follow(event.entry);
-    const isPlanned = this.#interruptions.isPlanned(event.entry.group);
-    const notification = notificationOf(event.entry, { cluster, from: node }, isPlanned);
+    const notification = notificationOf(event.entry, { cluster, from: node });
     if (notification === null) return;
     if (this.#leads) this.#tell(notification);
     else if (clock.now() - this.#startedMs > PAST_MS) this.#remember(notification);

@@ -9,13 +9,17 @@ import type {
   QuestionName,
   RequestOf,
 } from '../api/operator.ts';
-import { whyGroup as explainGroup, whyNode as explainNode } from '../explain/why.ts';
+import {
+  whyGroup as explainGroup,
+  whyNode as explainNode,
+  OUTAGES_FOR_WHY,
+} from '../explain/why.ts';
 import { whyTimeouts as explainTimeouts } from '../explain/why-timeouts.ts';
 import { whyVolume as explainVolume } from '../explain/why-volume.ts';
 import { latencies } from './latency.ts';
 import type { Subject } from './status-about.ts';
 
-type Source = Pick<Daemon, 'members' | 'history' | 'snapshot'> & {
+type Source = Pick<Daemon, 'members' | 'history' | 'outages' | 'snapshot'> & {
   statusAbout(subject: Subject): Promise<Answer<ClusterStatus>>;
 };
 type Derived<Name extends QuestionName> = (
@@ -50,7 +54,9 @@ async function why(source: Source, kind: Subject['kind'], name: string) {
     source.statusAbout({ kind, name }),
     source.history({ limit: HISTORY_LIMIT }),
   ]);
-  const data = SUBJECTS[kind].explain(status.data, history.data, name);
+  const isGroup = kind === 'group' && status.data.groups.some(({ group }) => group === name);
+  const reports = isGroup ? await source.outages({ group: name, ...OUTAGES_FOR_WHY }) : null;
+  const data = SUBJECTS[kind].explain(status.data, history.data, name, reports?.data[0]?.outages);
   if (data !== null) return { ...status, data };
   throw new HoldfastError(SUBJECTS[kind].unknown, { [kind]: name });
 }

@@ -8,6 +8,8 @@ import { optionalIn } from '../../cluster/critical.ts';
 import type { GroupDefinition } from '../../cluster/definition.ts';
 import { clashFor } from '../../cluster/initiators.ts';
 import { mirrorObjection } from '../../cluster/mirror.ts';
+import { recordOf } from '../../cluster/outages/records.ts';
+import type { Present } from '../../cluster/outages/schema.ts';
 import { allowsNode, policyOf } from '../../cluster/policy.ts';
 import { extensionOf, groupOf } from '../../cluster/queries.ts';
 import { repeatedRepairs } from '../../cluster/repairs.ts';
@@ -28,11 +30,9 @@ import { whyRestartIsUnsafe } from '../../planner/unsafe-restart.ts';
 import { parseCidr } from '../../resources/values.ts';
 import type { GroupStatus } from '../api/operator.ts';
 import { reasonText, servedEpochs } from '../explain/entry.ts';
-import { interruptionsIn } from '../explain/planned.ts';
 import { failoverEstimate, lastTakeovers } from './failover-estimate.ts';
 import { mirrorStatuses, reportsByLeg, type SeenMirrors } from './mirror-status.ts';
 import { type Moment, momentOf } from './moment.ts';
-import { servedSinceIn } from './served-since.ts';
 import {
   isAdopting,
   isServed,
@@ -77,8 +77,6 @@ export function groupStatuses(
 const pastIn = onceForEach((history: readonly HistoryEntry[]) => ({
   epochs: servedEpochs(history),
   takeovers: lastTakeovers(history),
-  servedSince: servedSinceIn(history),
-  interruptions: interruptionsIn(history),
   retries: new Set(history.flatMap((entry) => (reasonText(entry) === 'retry' ? entry.epoch : []))),
 }));
 
@@ -121,8 +119,14 @@ function isPinned({ members }: NodeContext, { definition, owner }: GroupState): 
   return members.all.every(({ node }) => allowsNode(policy, node) === (node === owner));
 }
 
-function isPlanned({ past }: GroupFacts, group: GroupState): boolean | undefined {
-  const { definition, phase, releaseReason, failures, edit, orders = {} } = group;
+/** Undefined until the group's start is committed. */
+function servedSince(present: Present | undefined): GroupStatus['servedSince'] {
+  if (present?.kind !== 'served') return undefined;
+  return { atMs: present.sinceMs, isExact: present.isOlder !== true };
+}
+
+function isPlanned(present: Present | undefined, group: GroupState): boolean | undefined {
+  const { phase, releaseReason, failures, edit, orders = {} } = group;
   if (phase === 'serving') {
     const isRestarting = Object.values(orders).some(
       ({ verb, isDone }) => verb === 'restart' && !isDone,
@@ -130,7 +134,7 @@ function isPlanned({ past }: GroupFacts, group: GroupState): boolean | undefined
     return isRestarting || edit?.failure === null;
   }
   const isFirstStart = phase === 'unowned' && releaseReason === 'boot' && failures.length === 0;
-  return past.interruptions.isPlanned(definition.group) ?? (isFirstStart || undefined);
+  return present?.kind === 'down' ? present.isOrdered : isFirstStart || undefined;
 }
 
 function estimateOf(
@@ -213,6 +217,7 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
   // An owner with a long lease needs no majority to know that it serves.
   const noQuorum = isCovered && driver.lease.isExtended ? '' : facts.noQuorum;
   const served = noQuorum === '' && isServed(facts, group);
+  const present = recordOf(state, name)?.present;
   // JSON leaves out a field that is undefined. A spread for each such field would be slow.
   return {
     group: name,
@@ -226,8 +231,8 @@ function groupStatus(facts: GroupFacts, group: GroupState): GroupStatus {
     why: noQuorum === '' ? whyNotServed(facts, group) : noQuorum,
     served,
     servedEpoch: group.servedEpoch,
-    servedSince: served ? facts.past.servedSince(group) : undefined,
-    isPlanned: served ? undefined : isPlanned(facts, group),
+    servedSince: served ? servedSince(present) : undefined,
+    isPlanned: served ? undefined : isPlanned(present, group),
     resources: resourceStatuses(facts, group),
     local: {
       state: localGroup(nodeView(view, driver.config.node), name)?.state ?? 'stopped',

@@ -4,10 +4,12 @@ import type { HistoryEntry } from '../../cluster/state.ts';
 import type { News } from '../../daemon/effects.ts';
 import { problem } from '../../lib/error.ts';
 import { isGiveBack } from '../../lib/give-back.ts';
+import { onceForEach } from '../../lib/map.ts';
 import type { Logger, LogLevel } from '../../linux/logger/logger.ts';
 import type { ClusterEvent } from '../api/operator.ts';
 import { entryText, inParentheses, subjectText } from '../explain/entry.ts';
 import { isReplayed, type Metrics } from '../metrics/metrics.ts';
+import { newLine } from './outages.ts';
 
 export function observe(news: News, metrics: Metrics, logger: Logger): void {
   metrics.count(news);
@@ -48,7 +50,7 @@ export function observe(news: News, metrics: Metrics, logger: Logger): void {
       break;
     }
     case 'applied': {
-      for (const entry of news.history) {
+      for (const entry of linesIn(news)) {
         const { event, group, node, epoch, detail } = entry;
         const subject = subjectText(entry);
         const sentence = `#${entry.index} ${subject}${entryText(entry)}`;
@@ -68,6 +70,11 @@ export function observe(news: News, metrics: Metrics, logger: Logger): void {
   }
 }
 
+/** The log and the events both ask for them. */
+const linesIn = onceForEach(({ history, after }: Extract<News, { kind: 'applied' }>) =>
+  history.map((entry) => newLine(after, entry)),
+);
+
 function levelOf(entry: HistoryEntry): LogLevel {
   const { event, reason } = entry;
   if (
@@ -83,7 +90,7 @@ function levelOf(entry: HistoryEntry): LogLevel {
 export function eventsOf(news: News): readonly ClusterEvent[] {
   switch (news.kind) {
     case 'applied':
-      return news.history.map((entry) => ({ kind: 'history', entry }));
+      return linesIn(news).map((entry) => ({ kind: 'history', entry }));
     case 'leadership':
       return [{ kind: 'leader', leader: news.leader, term: news.term }];
     case 'configuration':

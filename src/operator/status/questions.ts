@@ -1,18 +1,20 @@
 /** The operations that change nothing. They read the driver directly, or ask other nodes. */
-import { policyOf } from '../../cluster/policy.ts';
+import { recordOf } from '../../cluster/outages/records.ts';
 import { groupOf, memberOf } from '../../cluster/queries.ts';
+import type { Runtime } from '../../daemon/runtime.ts';
 import { HoldfastError } from '../../lib/error.ts';
-import { overruns } from '../../planner/budget.ts';
-import { timelines as timelinesIn } from '../../planner/timeline.ts';
 import { digestOf } from '../api/status-digest.ts';
 import { answer, askNode, type Operation, stateOf, viewOf } from '../context.ts';
-import { outagesByEpoch } from '../explain/periods.ts';
+import { mapInSlices } from '../in-slices.ts';
 import { encryptionTrials } from './encryption-trials.ts';
 import { groupStatuses } from './group-status.ts';
+import { momentOf } from './moment.ts';
 import { newestEntries } from './newest-entries.ts';
 import { notificationTrials } from './notification-trials.ts';
+import { historyLines, outageReport } from './outages.ts';
 import { labelled, read } from './read.ts';
 import { clusterStatus, memberStatuses, volumesOf } from './status.ts';
+import { groupTimelines, newestTimelines, volumeTimelines } from './timelines.ts';
 import { witnessStatus } from './witness-status.ts';
 
 export const status: Operation<'status'> = (context, { current }) =>
@@ -35,23 +37,46 @@ export const statusDigest: Operation<'statusDigest'> = ({ runtime, version, shar
     return { ...whole, data: digestOf(whole) };
   });
 
-export const timelines: Operation<'timelines'> = async ({ runtime }, { group }) => {
-  const { history } = stateOf(runtime);
-  const outages = outagesByEpoch(history);
-  const entries = history.filter(
-    (entry) => group === undefined || (entry.volume ?? entry.group) === group,
+export const timelines: Operation<'timelines'> = async ({ runtime }, { group, limit }) => {
+  const state = stateOf(runtime);
+  const nowMs = Math.round(runtime.world.wallMs());
+  const groups =
+    group === undefined ? Object.values(state.groups) : [groupOf(state, group) ?? []].flat();
+  const envelope = answer(runtime, null);
+  const ofGroups = await mapInSlices(
+    groups,
+    (each) => groupTimelines(state, each, nowMs, limit),
+    pauseOf(runtime),
   );
-  const all = timelinesIn(entries, { volumes: true }).map((timeline) => {
-    const definition = groupOf(stateOf(runtime), timeline.group)?.definition;
-    const budgets = definition === undefined ? {} : policyOf(definition).budgetsMs;
-    const outage = outages.get(timeline.epoch);
-    return { ...timeline, ...(outage && { outage }), overruns: overruns(timeline, budgets) };
-  });
-  return answer(runtime, all);
+  const all = [...ofGroups.flat(), ...volumeTimelines(state, group)];
+  return { ...envelope, data: newestTimelines(all, limit) };
 };
 
-export const history: Operation<'history'> = async ({ runtime }, request) =>
-  answer(runtime, newestEntries(stateOf(runtime).history, request));
+export const history: Operation<'history'> = async ({ runtime }, request) => ({
+  ...answer(runtime, null),
+  ...newestEntries(historyLines(stateOf(runtime)), request),
+});
+
+export const outages: Operation<'outages'> = async ({ runtime }, { group, ...question }) => {
+  const state = stateOf(runtime);
+  if (group !== undefined && groupOf(state, group) === null)
+    throw new HoldfastError('UNKNOWN_GROUP', { group });
+  const only = group === undefined ? undefined : [group];
+  const moment = momentOf(runtime, only);
+  const seen = { isQuorate: moment.noQuorum === '', nowMs: Math.round(runtime.world.wallMs()) };
+  const envelope = labelled(runtime, null, 'unasked');
+  const data = await mapInSlices(
+    groupStatuses(runtime, moment, only),
+    (status) => outageReport(recordOf(state, status.group), { ...seen, group: status }, question),
+    pauseOf(runtime),
+  );
+  return { ...envelope, data };
+};
+
+const pauseOf =
+  ({ world }: Runtime) =>
+  () =>
+    world.clock.after(0);
 
 export const invitations: Operation<'invitations'> = async ({ runtime }) =>
   answer(runtime, stateOf(runtime).invitations);
@@ -59,7 +84,7 @@ export const invitations: Operation<'invitations'> = async ({ runtime }) =>
 /** The client computes the plan from it, because that would block the daemon's loop. */
 export const snapshot: Operation<'snapshot'> = async ({ runtime }) =>
   answer(runtime, {
-    state: { ...stateOf(runtime), history: [] },
+    state: { ...stateOf(runtime), history: [], outages: undefined },
     isWitnessWell: !witnessStatus(runtime.driver, viewOf(runtime, []))?.problem,
     view: viewOf(runtime),
     timeouts: runtime.driver.config.timeouts,

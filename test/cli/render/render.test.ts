@@ -2,15 +2,15 @@ import { describe, expect, it } from 'vitest';
 import { checkPulse } from '../../../src/cli/doctor/doctor.ts';
 import { checkMtu } from '../../../src/cli/doctor/network.ts';
 import { whenText } from '../../../src/cli/inspect/watch.ts';
-import { renderChart, renderTimeline } from '../../../src/cli/render/chart.ts';
+import { renderTimeline } from '../../../src/cli/render/chart.ts';
 import { eventText, renderHistory } from '../../../src/cli/render/history.ts';
 import { renderMembers, renderStatus } from '../../../src/cli/render/status.ts';
 import { type Terminal, terminalOf } from '../../../src/cli/render/terminal.ts';
 import { durationText } from '../../../src/lib/duration.ts';
 import type { Answer, ClusterStatus } from '../../../src/operator/api/operator.ts';
-import { layoutPhases } from '../../../src/operator/explain/chart/timeline-chart.ts';
+import { timelineChart } from '../../../src/operator/explain/chart/timeline-chart.ts';
 import { INQUORATE, QUORATE, withVerdict } from '../../operator/server/fake-daemon.ts';
-import { HISTORY, TIMELINE, TIMINGS } from '../../operator/server/fake-history.ts';
+import { HISTORY, RECOVERY, TIMELINE, TIMINGS } from '../../operator/server/fake-history.ts';
 
 const plain: Terminal = { width: 80, colour: false, unicode: true, wraps: false };
 
@@ -282,7 +282,7 @@ ledger  epoch 6  failover from node1 to node2  358 ms in all
   });
 
   it('on a console without block characters', () => {
-    const chart = renderChart({ ...plain, unicode: false }, TIMINGS);
+    const chart = renderTimeline({ ...plain, unicode: false }, TIMELINE).slice(2);
     expect(chart.join('')).toMatch(/^[\x20-\x7e]+$/);
     expect(chart[5]).toContain('|');
   });
@@ -295,14 +295,18 @@ ledger  epoch 6  failover from node1 to node2  358 ms in all
           durationMs: timing.durationMs * factor,
           startedMs: timing.startedMs * factor,
         }));
-        const longest = Math.max(...renderChart({ ...plain, width }, timings).map((l) => l.length));
+        const longest = Math.max(
+          ...renderTimeline({ ...plain, width }, { ...RECOVERY, timings })
+            .slice(1)
+            .map((l) => l.length),
+        );
         expect(longest).toBeLessThanOrEqual(Math.max(width, 46));
       }
     }
   });
 
   it('never compares the clocks of two nodes: the owner goes on where the leader ended', () => {
-    const bars = layoutPhases(TIMINGS);
+    const { bars } = timelineChart(RECOVERY);
     expect(bars.map(({ phase, offsetMs }) => [phase, offsetMs])).toEqual([
       ['detect', 0],
       ['elect', 204],
@@ -318,13 +322,14 @@ ledger  epoch 6  failover from node1 to node2  358 ms in all
   it('nor two lives of one node', () => {
     const [detect, , , fence] = TIMINGS;
     if (detect === undefined || fence === undefined) throw new Error('the fixture has timings');
-    const bars = layoutPhases([detect, { ...fence, node: 'node3', incarnation: 99 }]);
+    const timings = [detect, { ...fence, node: 'node3', incarnation: 99 }];
+    const { bars } = timelineChart({ ...RECOVERY, timings });
     expect(bars[1]?.offsetMs).toBe(detect.durationMs);
   });
 
   it('of nothing is a sentence', () => {
-    expect(renderTimeline(plain, { ...TIMELINE, timings: [], evidence: '' })).toEqual([
-      'ledger  epoch 6  failover from node1 to node2  358 ms in all',
+    expect(renderTimeline(plain, { ...RECOVERY, timings: [], evidence: '' })).toEqual([
+      'volume ledger  generation 4  recovery without node1  358 ms in all',
       '  no phase was measured',
     ]);
   });

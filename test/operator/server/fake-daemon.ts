@@ -27,7 +27,7 @@ import { newestEntries } from '../../../src/operator/status/newest-entries.ts';
 import type { ClusterSnapshot } from '../../../src/operator/what-if/what-if.ts';
 import { serving } from '../../cluster/a-cluster.ts';
 import { alive, Leader, runs, TIMEOUTS } from '../../planner/a-plan.ts';
-import { HISTORY, TIMELINE } from './fake-history.ts';
+import { HISTORY, REPORT, TIMELINE } from './fake-history.ts';
 
 export type Asked = readonly [string, ...unknown[]];
 
@@ -202,9 +202,14 @@ export class FakeDaemon implements Daemon {
     return this.#answer([TIMELINE]);
   }
 
-  history(options: RequestOf<'history'>): Promise<Answer<typeof HISTORY>> {
+  async history(options: RequestOf<'history'>): ReturnType<Daemon['history']> {
     this.asked.push(['history', options]);
-    return this.#answer(newestEntries(HISTORY, options));
+    return { ...(await this.#answer(null)), ...newestEntries(HISTORY, options) };
+  }
+
+  outages(options: RequestOf<'outages'>): ReturnType<Daemon['outages']> {
+    this.asked.push(['outages', options]);
+    return this.#answer([REPORT]);
   }
 
   async move(request: Parameters<Daemon['move']>[0], by: string): ReturnType<Daemon['move']> {

@@ -2,7 +2,8 @@
 
 import type { HistoryEntry } from '../../../src/cluster/state.ts';
 import type { Phase, PhaseTiming } from '../../../src/lib/phases.ts';
-import type { Timeline } from '../../../src/operator/api/operator.ts';
+import type { Outage, OutageReport, Timeline } from '../../../src/operator/api/operator.ts';
+import { partsOf } from '../../../src/operator/status/outage-parts.ts';
 
 const timing = (
   phase: Phase,
@@ -29,6 +30,67 @@ export const TIMINGS: readonly PhaseTiming[] = [
   timing('serve', 'node2', 610, 20),
 ];
 
+const START_MS = new Date(2026, 11, 8, 3, 5, 9).getTime();
+const RESOURCES: Partial<Record<Phase, string>> = {
+  fence: 'disk',
+  mount: 'data',
+  address: 'ip',
+  application: 'app',
+  serve: 'app',
+};
+const STORED = {
+  startMs: START_MS,
+  from: 'node1',
+  epoch: 6,
+  takeovers: 1,
+  cause: { kind: 'node-lost', node: 'node1', detail: 'silence on lan-a and lan-b' },
+} as const;
+
+export const OUTAGE: Outage = {
+  ...STORED,
+  endMs: START_MS + 358,
+  knownMs: 358,
+  unknownMs: 0,
+  isPlanned: false,
+  to: 'node2',
+  index: 1041,
+  parts: partsOf(
+    {
+      ...STORED,
+      knownFromMs: START_MS,
+      reason: 'failover',
+      stages: [{ kind: 'recovery', atMs: START_MS }],
+      steps: TIMINGS.map(({ phase, node, startedMs, durationMs }) => {
+        const atMs = START_MS + startedMs - (node === 'node3' ? 1_000_000 : 500 - 228);
+        return { phase, resource: RESOURCES[phase], node, atMs, durationMs, takeover: 1 };
+      }),
+    },
+    START_MS + 358,
+  ),
+};
+
+const DAY_MS = 86_400_000;
+
+export const REPORT: OutageReport = {
+  group: 'ledger',
+  sinceMs: START_MS - DAY_MS,
+  untilMs: START_MS + DAY_MS,
+  recordedSinceMs: START_MS - DAY_MS,
+  owner: 'node2',
+  availability: {
+    servedMs: 2 * DAY_MS - 358,
+    plannedMs: 0,
+    unplannedMs: 358,
+    unknownMs: 0,
+    planned: 0,
+    unplanned: 1,
+  },
+  outages: [OUTAGE],
+  omitted: 0,
+  dropped: [],
+  unwatched: [],
+};
+
 export const TIMELINE: Timeline = {
   group: 'ledger',
   epoch: 6,
@@ -38,8 +100,12 @@ export const TIMELINE: Timeline = {
   evidence: 'silence on lan-a 204 ms, lan-b 204 ms, seen by node3',
   timings: TIMINGS,
   totalMs: 358,
+  outage: OUTAGE,
   phasesMs: Object.fromEntries(TIMINGS.map(({ phase, durationMs }) => [phase, durationMs])),
 };
+
+/** The same phases as the recovery of a volume, which has no record. */
+export const RECOVERY: Timeline = { ...TIMELINE, epoch: 0, generation: 4, outage: undefined };
 
 export const entry = (index: number, change: Partial<HistoryEntry>): HistoryEntry => ({
   index,

@@ -27,6 +27,7 @@ const FIELDS = Object.keys({
   node: true,
   epoch: true,
   index: true,
+  outage: true,
   dangers: true,
   ended: true,
 } satisfies Record<keyof Notification, true>);

@@ -1,12 +1,15 @@
 /** What the operator is told about a planned interruption, and about one that fails. The cluster is simulated. */
 import { beforeEach, expect, it } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';
+import { recordOf } from '../../../src/cluster/outages/records.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { plannedText } from '../../../src/operator/api/alerts.ts';
+import type { ClusterEvent } from '../../../src/operator/api/operator.ts';
 import { entryText } from '../../../src/operator/explain/entry.ts';
-import { Interruptions } from '../../../src/operator/explain/planned.ts';
 import { whyGroup } from '../../../src/operator/explain/why.ts';
 import { notificationOf } from '../../../src/operator/notify/notification.ts';
+import { eventsOf } from '../../../src/operator/status/observe.ts';
+import { outageReport } from '../../../src/operator/status/outages.ts';
 import { clusterStatus } from '../../../src/operator/status/status.ts';
 import { OK, type ResourceAgent } from '../../../src/resources/agent.ts';
 import { failed } from '../../../src/resources/outcome.ts';
@@ -18,11 +21,18 @@ const BY = { by: 'a test' } as const;
 
 let cluster: ScenarioCluster;
 let failsOn: readonly string[];
+let events: ClusterEvent[];
 
 const observer = () => cluster.machine('node3');
 const state = () => observer().driver.replica.state;
 const status = () => clusterStatus(observer().runtime, '1');
-const why = () => assertDefined(whyGroup(status(), state().history, 'g'), 'the answer');
+const report = () => {
+  const seen = { isQuorate: true, nowMs: observer().runtime.world.wallMs() };
+  const group = assertDefined(status().groups[0], 'the group');
+  return outageReport(recordOf(state(), 'g'), { ...seen, group }, { limit: 10 });
+};
+const why = () =>
+  assertDefined(whyGroup(status(), state().history, 'g', report().outages), 'the answer');
 const order = (command: Command) => void observer().runtime.submit(command, Infinity);
 const guard = () => ({ group: 'g', expectedEpoch: state().groups['g']?.epoch ?? 0 });
 const setMode = (mode: 'standby' | 'online') =>
@@ -62,17 +72,17 @@ async function markings(): Promise<readonly boolean[]> {
 }
 
 function notifications(): readonly string[] {
-  const interruptions = new Interruptions();
-  return state().history.flatMap((entry) => {
-    interruptions.follow(entry);
-    const sender = { cluster: 'lab', from: 'node3' };
-    return notificationOf(entry, sender, interruptions.isPlanned(entry.group))?.text ?? [];
-  });
+  const sender = { cluster: 'lab', from: 'node3' };
+  return events.flatMap((event) =>
+    event.kind === 'history' ? (notificationOf(event.entry, sender)?.text ?? []) : [],
+  );
 }
 
 beforeEach(async () => {
   failsOn = [];
   cluster = new ScenarioCluster({ nodes: 3, leaseMs: 6_000, trusting: true });
+  events = [];
+  cluster.watched = (node, news) => events.push(...(node === 'node3' ? eventsOf(news) : []));
   startChecked(cluster);
   await cluster.clock.advance(5_000);
   wrap('application', 'start', (start) => async (definition, context) => {

@@ -1,25 +1,29 @@
 /**
- * The layout of a failover's chart: one bar for each measured phase, on one axis. The terminal, the SVG file and
- * the dashboard all draw this layout.
+ * The layout of a chart: one bar for each part of an outage, on one axis. The terminal, the SVG file and the dashboard
+ * all draw this layout.
  *
- * The clocks of two nodes are never subtracted. Phases of one node and incarnation keep their distances, so
- * parallel phases overlap. The first phase on another node begins where the previous phases ended, because they
- * caused it.
+ * The recovery of a volume has no record, so its phases are placed here. The clocks of two nodes are never subtracted.
+ * Phases of one node and incarnation keep their distances, so parallel phases overlap. The first phase on another node
+ * begins where the previous phases ended, because they caused it.
  */
 
 import { durationText } from '../../../lib/duration.ts';
 import { PHASES, type PhaseTiming } from '../../../lib/phases.ts';
-import type { Timeline } from '../../api/operator.ts';
+import type { Outage, OutagePart, Timeline } from '../../api/operator.ts';
+import { localTime } from '../entry.ts';
+import {
+  causesText,
+  isFirstStart,
+  kindText,
+  lengthText,
+  outageName,
+  partSubject,
+} from '../outage.ts';
 
-export type Bar = {
-  readonly phase: PhaseTiming['phase'];
-  readonly node: string;
-  readonly offsetMs: number;
-  readonly durationMs: number;
-};
+export type Bar = OutagePart;
 
 /** In the order in which they began, the earliest at 0. A phase that was measured twice counts once. */
-export function layoutPhases(timings: readonly PhaseTiming[]): readonly Bar[] {
+function layoutPhases(timings: readonly PhaseTiming[]): readonly Bar[] {
   const ordered = PHASES.flatMap(
     (phase) => timings.findLast((timing) => timing.phase === phase) ?? [],
   );
@@ -30,7 +34,7 @@ export function layoutPhases(timings: readonly PhaseTiming[]): readonly Bar[] {
     const beginMs = endMs;
     for (const { phase, node, startedMs, durationMs } of run) {
       const offsetMs = beginMs + (startedMs - firstMs);
-      bars.push({ phase, node, offsetMs, durationMs });
+      bars.push({ phase, node, offsetMs, durationMs, ranMs: durationMs });
       endMs = Math.max(endMs, offsetMs + durationMs);
     }
   }
@@ -56,50 +60,69 @@ function runsOfOneClock(timings: readonly PhaseTiming[]): readonly (readonly Pha
   return runs;
 }
 
-export type Wait = Pick<Bar, 'offsetMs' | 'durationMs'>;
-
-/** Shorter gaps are the ordinary steps between two phases. */
-const LEAST_WAIT_SHARE = 0.05;
-
-/** The gaps in which no phase ran. In a failover, the new owner waits there for the end of the old lease. */
-export function waitsOf({ bars, endMs }: TimelineChart): readonly Wait[] {
-  const gaps: Wait[] = [];
-  let untilMs = 0;
-  for (const { offsetMs, durationMs } of bars) {
-    gaps.push({ offsetMs: untilMs, durationMs: offsetMs - untilMs });
-    untilMs = Math.max(untilMs, offsetMs + durationMs);
-  }
-  return gaps.filter(({ durationMs }) => durationMs >= endMs * LEAST_WAIT_SHARE);
-}
-
 export type Tick = { readonly atMs: number; readonly label: string };
 
 export type TimelineChart = {
   readonly title: string;
+  /** The whole length, such as `21.1 s in all`. */
+  readonly total: string;
+  /** When it began, and why. */
+  readonly subtitle: string;
   /** The chart as a sentence, for screen readers. */
   readonly description: string;
   readonly bars: readonly Bar[];
+  /** Says what the bars do not show. Empty: they show everything. */
+  readonly note: string;
   /** Where the axis ends; above 0. */
   readonly endMs: number;
   readonly ticks: readonly Tick[];
 };
 
-export function timelineChart(timeline: Timeline): TimelineChart {
-  const bars = layoutPhases(timeline.timings);
-  const endMs = Math.max(1, ...bars.map((bar) => bar.offsetMs + bar.durationMs));
-  const told = bars.map(({ phase, node, durationMs }) => {
-    return `${phase} on ${node} ${durationText(durationMs)}`;
+export function outageChart(group: string, outage: Outage): TimelineChart {
+  const { epoch, startMs, endMs, parts, knownMs, unknownMs } = outage;
+  const why = isFirstStart(outage) ? '' : `, ${kindText(outage)}: ${causesText(outage)}`;
+  return chartOf(parts ?? [], knownMs + unknownMs, {
+    title: `${group}  epoch ${epoch}  ${outageName(outage)}`,
+    total: `${lengthText(outage)} ${endMs === null ? 'so far' : 'in all'}`,
+    subtitle: `${localTime(startMs)}${why}`,
+    note: parts === null ? 'the record has dropped the parts of this outage' : '',
   });
-  const phases = told.length === 0 ? 'no phase was measured' : told.join(', ');
-  const description = `${durationText(timeline.totalMs)} in all: ${phases}.`;
-  return { title: titleOf(timeline), description, bars, endMs, ticks: ticksUntil(endMs) };
 }
 
-export function titleOf({ group, generation, epoch, from, to, reason }: Timeline): string {
-  if (generation !== undefined)
-    return `volume ${group}  generation ${generation}  recovery without ${from}`;
-  const source = from === null ? '' : ` from ${from}`;
-  return `${group}  epoch ${epoch}  ${reason}${source} to ${to}`;
+export function timelineChart(timeline: Timeline): TimelineChart {
+  const { group, generation, from, outage, evidence, timings, totalMs } = timeline;
+  if (outage !== undefined) return outageChart(group, outage);
+  const bars = layoutPhases(timings);
+  const endMs = Math.max(0, ...bars.map((bar) => bar.offsetMs + bar.durationMs));
+  // No clock places the waits of a volume on the axis.
+  const waits = `between the phases: ${durationText(totalMs - endMs)}, for commits, the old lease and any retries`;
+  return chartOf(bars, endMs, {
+    title: `volume ${group}  generation ${generation}  recovery without ${from}`,
+    total: `${durationText(totalMs)} in all`,
+    subtitle: evidence,
+    note: bars.length === 0 ? 'no phase was measured' : totalMs - endMs >= 1 ? waits : '',
+  });
+}
+
+function chartOf(
+  bars: readonly Bar[],
+  lengthMs: number,
+  texts: Pick<TimelineChart, 'title' | 'total' | 'subtitle' | 'note'>,
+): TimelineChart {
+  const told = bars.map((bar) =>
+    [bar.phase, partSubject(bar), bar.node && `on ${bar.node}`, figureOf(bar)]
+      .filter(Boolean)
+      .join(' '),
+  );
+  const description = `${texts.total}: ${[...told, texts.note].filter(Boolean).join(', ')}.`;
+  const endMs = Math.max(1, lengthMs);
+  return { ...texts, description, bars, endMs, ticks: ticksUntil(endMs) };
+}
+
+/** Its share of the outage. If it ran beside other parts, its own time follows. */
+export function figureOf({ durationMs, ranMs }: Bar): string {
+  const [share, own] = [durationText(durationMs), durationText(ranMs)];
+  return share === own ? share : `${share} of ${own}`;
 }
 
 const MOST_TICKS = 6;

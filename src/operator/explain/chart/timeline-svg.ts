@@ -5,21 +5,25 @@
  * Reference: SVG 2; WAI-ARIA Graphics Module (role `img` with title and description).
  */
 
-import { durationText } from '../../../lib/duration.ts';
+import { beginningOf } from '../../../lib/shortened.ts';
 import type { Timeline } from '../../api/operator.ts';
-import { type Bar, type TimelineChart, timelineChart } from './timeline-chart.ts';
+import { partSubject } from '../outage.ts';
+import { type Bar, figureOf, type TimelineChart, timelineChart } from './timeline-chart.ts';
 
-const WIDTH = 760;
+const WIDTH = 960;
 const PHASE_AT = 8;
-const NODE_AT = 104;
-const AXIS_AT = 190;
-const AXIS_END = 670;
-const FIGURE_AT = 752;
+const SUBJECT_AT = 96;
+const NODE_AT = 250;
+const AXIS_AT = 340;
+const AXIS_END = 820;
+const FIGURE_AT = 952;
 const TOP = 58;
 const ROW = 26;
 const BAR = 16;
 /** Keeps a very short phase visible. */
 const LEAST_WIDTH = 2;
+
+const MOST_LETTERS = { subtitle: 140, subject: 22, node: 12 };
 
 const STYLE = `<style>
 .chart { font: 13px system-ui, sans-serif; --ink: #1b1f24; --paper: #fff; --faint: #d5dae1;
@@ -29,6 +33,7 @@ const STYLE = `<style>
 .chart .paper { fill: var(--paper) } .chart text { fill: var(--ink) }
 .chart .title { font-weight: 600 } .chart .axis { stroke: var(--faint) }
 .chart .lost { fill: var(--lost) } .chart .taken { fill: var(--taken) } .chart .up { fill: var(--up) }
+.chart .idle { fill: var(--faint) }
 </style>`;
 
 export function timelineSvg(timeline: Timeline): string {
@@ -39,16 +44,16 @@ export function timelineSvg(timeline: Timeline): string {
     `<svg xmlns="http://www.w3.org/2000/svg" class="chart" role="img" viewBox="0 0 ${WIDTH} ${height}"`,
     ` aria-labelledby="chart-title chart-description">`,
     `<title id="chart-title">${text(chart.title)}</title>`,
-    `<desc id="chart-description">${text(`${timeline.evidence} ${chart.description}`)}</desc>`,
+    `<desc id="chart-description">${text(`${chart.subtitle} ${chart.description}`)}</desc>`,
     STYLE,
     `<rect class="paper" width="${WIDTH}" height="${height}"/>`,
     `<text class="title" x="${PHASE_AT}" y="20">${text(chart.title)}</text>`,
-    `<text x="${FIGURE_AT}" y="20" text-anchor="end">${durationText(timeline.totalMs)} in all</text>`,
-    `<text x="${PHASE_AT}" y="40">${text(clipped(timeline.evidence))}</text>`,
+    `<text x="${FIGURE_AT}" y="20" text-anchor="end">${chart.total}</text>`,
+    `<text x="${PHASE_AT}" y="40">${text(beginningOf(chart.subtitle, MOST_LETTERS.subtitle))}</text>`,
     ...axis(chart, bottom),
     ...chart.bars.map((bar, row) => barSvg(bar, row, chart.endMs)),
     ...(chart.bars.length === 0
-      ? [`<text x="${AXIS_AT}" y="${TOP + BAR}">no phase was measured</text>`]
+      ? [`<text x="${AXIS_AT}" y="${TOP + BAR}">${chart.note}</text>`]
       : []),
     '</svg>',
   ].join('');
@@ -64,21 +69,25 @@ function axis({ ticks, endMs }: TimelineChart, bottom: number): readonly string[
   });
 }
 
-function barSvg({ phase, node, offsetMs, durationMs }: Bar, row: number, endMs: number): string {
+function barSvg(bar: Bar, row: number, endMs: number): string {
+  const { phase, node, offsetMs, ranMs } = bar;
   const y = TOP + row * ROW;
   const base = y + BAR - 3;
   const x = place(offsetMs, endMs);
-  const width = Math.max(LEAST_WIDTH, place(offsetMs + durationMs, endMs) - x);
+  const width = Math.max(LEAST_WIDTH, place(Math.min(endMs, offsetMs + ranMs), endMs) - x);
   return (
     `<text x="${PHASE_AT}" y="${base}">${phase}</text>` +
-    `<text x="${NODE_AT}" y="${base}">${text(node)}</text>` +
+    `<text x="${SUBJECT_AT}" y="${base}">${text(beginningOf(partSubject(bar), MOST_LETTERS.subject))}</text>` +
+    `<text x="${NODE_AT}" y="${base}">${text(beginningOf(node ?? '', MOST_LETTERS.node))}</text>` +
     `<rect class="${KINDS[phase]}" x="${x}" y="${y}" width="${round(width)}" height="${BAR}" rx="2"/>` +
-    `<text x="${FIGURE_AT}" y="${base}" text-anchor="end">${durationText(durationMs)}</text>`
+    `<text x="${FIGURE_AT}" y="${base}" text-anchor="end">${figureOf(bar)}</text>`
   );
 }
 
 /** The colour of each phase: the owner is lost, the disk is taken, the service comes up. */
-export const KINDS: Readonly<Record<Bar['phase'], 'lost' | 'taken' | 'up'>> = {
+export const KINDS: Readonly<Record<Bar['phase'], 'lost' | 'taken' | 'up' | 'idle'>> = {
+  wait: 'idle',
+  stop: 'lost',
   detect: 'lost',
   elect: 'lost',
   decide: 'lost',
@@ -96,12 +105,6 @@ function place(atMs: number, endMs: number): number {
 
 function round(value: number): number {
   return Math.round(value * 10) / 10;
-}
-
-const MOST_LETTERS = 110;
-
-function clipped(message: string): string {
-  return message.length <= MOST_LETTERS ? message : `${message.slice(0, MOST_LETTERS - 1)}…`;
 }
 
 function text(message: string): string {

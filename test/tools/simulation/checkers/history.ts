@@ -1,14 +1,15 @@
 /**
  * At the end: the committed history explains what was seen. Each epoch in which clients were served
  * has a line that says who got the group, why, and on what evidence; and its timeline has every phase
- * that an owner runs through, none of them of negative length.
+ * that an owner runs through, none of them of negative length. The parts of each outage add up to its length.
  */
 
 import { isReplicated } from '../../../../src/cluster/mirror.ts';
+import { recordOf } from '../../../../src/cluster/outages/records.ts';
 import type { ClusterState, HistoryEntry } from '../../../../src/cluster/state.ts';
 import { volumesUsedBy } from '../../../../src/cluster/volume-queries.ts';
 import type { Phase } from '../../../../src/lib/phases.ts';
-import { timelines } from '../../../../src/planner/timeline.ts';
+import { outagesIn, withParts } from '../../../../src/operator/status/outages.ts';
 import type { Report } from './report.ts';
 
 /** Of the owner; `detect`, `elect` and `decide` are the leader's and not in every failover. */
@@ -40,11 +41,10 @@ export class HistoryChecker {
         else if (first <= 1) this.#report('history', host, `${group} in epoch ${epoch} is missing`);
       }
     }
-    for (const { group, epoch, to, timings } of timelines(state.history)) {
-      const wasServed = state.history.some(
-        (entry) => entry.event === 'serving' && entry.group === group && entry.epoch === epoch,
-      );
-      if (!wasServed) continue;
+    for (const group of Object.keys(state.groups)) this.#addsUp(state, group);
+    for (const { event, group, epoch, node, timings } of state.history) {
+      if (event !== 'serving' || group === null) continue;
+      const to = `${node}`;
       const { definition } = state.groups[group] ?? {};
       const isOnVolume = definition !== undefined && volumesUsedBy(definition).length > 0;
       const mounts = definition?.resources.some(isReplicated) !== true;
@@ -57,6 +57,16 @@ export class HistoryChecker {
           this.#report('timeline', to, `${group} epoch ${epoch}: ${phase} of ${durationMs} ms`);
         }
       }
+    }
+  }
+
+  #addsUp(state: ClusterState, group: string): void {
+    for (const outage of outagesIn(recordOf(state, group), 0).map(withParts)) {
+      const { parts, knownMs, unknownMs, epoch } = outage;
+      const sumMs = parts?.reduce((sum, { durationMs }) => sum + durationMs, 0);
+      if (knownMs >= 0 && unknownMs >= 0 && (sumMs ?? knownMs + unknownMs) === knownMs + unknownMs)
+        continue;
+      this.#report('timeline', 'world', `${group} epoch ${epoch}: ${JSON.stringify(outage)}`);
     }
   }
 

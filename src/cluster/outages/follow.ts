@@ -1,0 +1,282 @@
+/**
+ * Follows the entries about one group, and writes its outages: `served <-> down`.
+ *
+ * An outage counts from the last moment at which the group is known to have served. The entry that ends a service says
+ * when that was (`unservedMs`). If its proposer did not know, another node may add it (`last-served`). If none does, the
+ * outage began at an *unknown* time between the group's last start and that entry.
+ */
+import { showsDeath } from '../../lib/evidence.ts';
+import type { Millis } from '../../lib/ids.ts';
+import { isPlannedCause } from '../../lib/outage.ts';
+import type { HistoryEntry } from '../state.ts';
+import { NO_PAST } from './bound.ts';
+import {
+  beginOutage,
+  stageOf,
+  withDecision,
+  withPhases,
+  withStage,
+  withStart,
+  withSteps,
+  withTrouble,
+} from './course.ts';
+import { withAmended, withEnded, withInserted, withPast } from './past.ts';
+import type { Account, Cause, OpenOutage, OutageRecord, Present } from './schema.ts';
+import { isPlanned, NO_SUMS } from './sums.ts';
+
+/** A line of the history, with the facts of its command that the line has only as text, or not at all. */
+export type Happening = HistoryEntry &
+  Readonly<{
+    atMs: number;
+    cause: Cause;
+    account?: Account | undefined;
+    blockedMs?: Millis | undefined;
+  }>;
+
+type Down = Extract<Present, { kind: 'down' }>;
+type DownRecord = OutageRecord & { readonly present: Down };
+
+/** If no node could take the group for longer, a planned outage has failed. */
+const USUAL_WAIT_MS: Millis = 5_000;
+/** The owner's date of a planned stop is late by the time that its report has travelled. */
+const REPORT_MARGIN_MS: Millis = 250;
+
+export function newRecord(sinceMs: number, present: Present): OutageRecord {
+  return { sinceMs, present, totals: NO_SUMS, past: NO_PAST };
+}
+
+/** The record of a group that has never served. */
+export function firstStart(atMs: number, epoch: number): DownRecord {
+  const cause = { kind: 'start', node: null, detail: '' } as const;
+  const outage = withStage(beginOutage({ atMs, from: null, epoch, cause }), 'node', atMs);
+  const present = { kind: 'down', outage, earliestMs: atMs, isOrdered: true } as const;
+  return { ...newRecord(atMs, present), present };
+}
+
+/** A group has no record before its first assignment. */
+export function follow(record: OutageRecord | null, entry: Happening): OutageRecord | null {
+  const { event, atMs, epoch, blockedMs = 0 } = entry;
+  if (record === null)
+    return event === 'assigned' ? assigned(firstStart(atMs - blockedMs, epoch), entry) : null;
+  const { present } = record;
+  switch (event) {
+    case 'assigned':
+      return assigned(interrupted(record, entry), entry);
+    case 'released':
+    case 'stopped':
+    case 'takeover-failed':
+    case 'expired':
+      // An older epoch may report its stop after the next owner has begun to serve.
+      if (present.kind === 'served' && epoch < present.epoch) return record;
+      return ended(interrupted(record, entry), entry);
+    case 'serving':
+      return present.kind === 'down' ? serving({ ...record, present }, entry) : record;
+    case 'resumed':
+      return resumed(record, entry);
+    case 'last-served':
+      return datedLate(record, entry);
+    case 'mode':
+      // An operator takes charge of a group that is down.
+      return present.kind === 'down'
+        ? changed({ ...record, present }, { isOrdered: true })
+        : record;
+    default:
+      return record;
+  }
+}
+
+function changed(record: DownRecord, change: Partial<Down>): DownRecord {
+  return { ...record, present: { ...record.present, ...change } };
+}
+
+/** `served -> down`, or a better date for the open outage. */
+function interrupted(record: OutageRecord, entry: Happening): DownRecord {
+  const { present } = record;
+  if (present.kind === 'down')
+    return changed({ ...record, present }, { outage: redated(present, entry) });
+  const { atMs, cause, event } = entry;
+  // A clock may have been set back.
+  const earliestMs = present.sinceMs <= atMs ? present.sinceMs : 0;
+  const begun = beginOutage({ atMs, from: present.owner, epoch: present.epoch, cause });
+  const unservedMs = entry.unservedMs ?? (entry.unservedMs === null ? null : undatedMs(entry));
+  const outage =
+    unservedMs === null
+      ? withStart(begun, earliestMs || atMs, atMs)
+      : withStart(begun, Math.max(earliestMs, Math.round(atMs - unservedMs)));
+  const isOrdered = isPlannedCause(cause) && event !== 'assigned';
+  return { ...record, present: { kind: 'down', outage, earliestMs, isOrdered } };
+}
+
+/**
+ * After an ordinary release, the owner still serves. An assignment of release 0.2.0 says how long the detection took. Any
+ * other entry lacks its date because the cluster was recovered or restored, so nothing is known.
+ */
+function undatedMs({ event, timings }: Happening): Millis | null {
+  if (event === 'released') return 0;
+  const phases = timings.filter(({ phase }) => phase === 'detect' || phase === 'elect');
+  return phases.length === 0 ? null : phases.reduce((sum, { durationMs }) => sum + durationMs, 0);
+}
+
+/** The owner may know more than the leader: that its application had hung, or that it served on while it flushed. */
+function redated({ outage, earliestMs }: Down, entry: Happening): OpenOutage {
+  const { event, atMs, epoch, unservedMs } = entry;
+  if (typeof unservedMs !== 'number' || outage.from === null) return outage;
+  const startMs = Math.max(earliestMs, Math.round(atMs - unservedMs));
+  if (outage.knownFromMs > outage.startMs) return withKnownStart(outage, startMs);
+  if (startMs <= outage.startMs) return withStart(outage, startMs);
+  const isOwnersWord = event === 'stopped' && entry.clean === true && epoch === outage.epoch;
+  if (!isOwnersWord || outage.takeovers > 0 || !isPlanned(outage)) return outage;
+  return withStart(outage, Math.max(outage.startMs, startMs - REPORT_MARGIN_MS));
+}
+
+/** Ends the doubt about an outage's beginning. */
+function withKnownStart<O extends OpenOutage>(outage: O, lastServedMs: number): O {
+  const startMs = Math.min(Math.max(outage.startMs, lastServedMs), outage.knownFromMs);
+  return { ...outage, ...withStart(outage, startMs) };
+}
+
+function ended(before: DownRecord, entry: Happening): OutageRecord {
+  const { event, epoch, atMs, node, account, cause } = entry;
+  if (epoch < before.present.outage.epoch) return before;
+  // A stop says nothing new about a group that was told to stop, even if it took force.
+  const isNews = event !== 'stopped' || account?.cause != null || cause.kind === 'daemon-lost';
+  const troubles = [isNews && cause.kind !== 'other' ? cause : [], account?.setback ?? []].flat();
+  const record = troubles.reduce((known, trouble) => troubled(known, trouble, entry.index), before);
+  const { outage } = record.present;
+  const measured = account && node !== null ? withSteps(outage, account, node, atMs) : outage;
+  if (event === 'released') return changed(record, { outage: withStage(measured, 'stop', atMs) });
+  const isStopped = stageOf(outage) === 'operator';
+  return changed(record, { outage: isStopped ? measured : withStage(measured, 'node', atMs) });
+}
+
+/** A start that fails does not turn the days of a planned stop into an outage. It begins a new one. */
+export function troubled(before: DownRecord, trouble: Cause, index: number): DownRecord {
+  const isBad = !isPlannedCause(trouble);
+  const record = isBad ? afterPlannedStop(before, index) : before;
+  const { outage, isOrdered } = record.present;
+  return changed(record, { outage: withTrouble(outage, trouble), isOrdered: isOrdered && !isBad });
+}
+
+function afterPlannedStop(record: DownRecord, index: number): DownRecord {
+  const { outage } = record.present;
+  const at = outage.stages.findLastIndex(({ kind }) => kind === 'operator') + 1;
+  const atMs = outage.stages[at]?.atMs;
+  if (at === 0 || atMs === undefined || !isPlanned(outage)) return record;
+  const { earlier = [], later = [] } = Object.groupBy(outage.steps, (step) =>
+    step.atMs < atMs ? 'earlier' : 'later',
+  );
+  const stages = outage.stages.slice(0, at);
+  const stop = { ...outage, takeovers: 0, reason: null, stages, steps: earlier };
+  const start = {
+    ...firstStart(atMs, outage.epoch).present.outage,
+    takeovers: outage.takeovers,
+    reason: outage.reason,
+    stages: outage.stages.slice(at),
+    steps: later,
+  };
+  const after = withEnded(record, stop, { endMs: atMs, to: null, index });
+  return { ...after, present: { ...record.present, outage: start, earliestMs: atMs } };
+}
+
+/** No node has been able to take the group for this long. */
+export function blocked(record: DownRecord, forMs: Millis, index: number): DownRecord {
+  if (forMs <= USUAL_WAIT_MS) return record;
+  return troubled(record, { kind: 'blocked', node: null, detail: '' }, index);
+}
+
+function assigned(before: DownRecord, entry: Happening): OutageRecord {
+  const { atMs, epoch, index, reason, evidence, timings, blockedMs = 0 } = entry;
+  const decidedMs = atMs - blockedMs;
+  const isWaiting = blockedMs > 0 || stageOf(before.present.outage) === 'operator';
+  const waiting = changed(before, { outage: withStage(before.present.outage, 'node', decidedMs) });
+  const unowned = isWaiting ? waiting : before;
+  // The leader takes a group from an owner that has neither stopped nor given up only if that owner has failed.
+  const hasOwner = !['node', 'operator'].includes(stageOf(before.present.outage) ?? 'node');
+  const hasFailed = hasOwner || (evidence !== null && showsDeath(evidence));
+  const judged = hasFailed ? troubled(unowned, entry.cause, index) : unowned;
+  const record = blocked(judged, blockedMs, index);
+  const { outage } = record.present;
+  const next = { ...outage, epoch, reason, takeovers: outage.takeovers + 1 };
+  const detection = timings.filter(({ phase }) => phase !== 'decide');
+  const detected = withPhases(withStage(next, 'takeover', atMs), detection, decidedMs);
+  return changed(record, { outage: withDecision(detected, timings) });
+}
+
+/** The leader has measured its decision for this epoch. */
+export function decided(
+  record: OutageRecord,
+  { epoch, timings }: Pick<Happening, 'epoch' | 'timings'>,
+) {
+  const { present } = record;
+  const matches = (outage: OpenOutage) => outage.epoch === epoch && outage.takeovers > 0;
+  if (present.kind === 'down' && matches(present.outage))
+    return changed({ ...record, present }, { outage: withDecision(present.outage, timings) });
+  return withAmended(record, matches, (outage) => withDecision(outage, timings));
+}
+
+/** `down -> served`, unless only a part of the group is up. */
+function serving(record: DownRecord, entry: Happening): OutageRecord {
+  const { atMs, node, epoch, index, timings, upTo } = entry;
+  const outage = withPhases(record.present.outage, timings, atMs);
+  if (upTo !== undefined || node === null)
+    return changed(record, { outage: withStage(outage, 'operator', atMs), isOrdered: true });
+  const after = withEnded(record, outage, { endMs: atMs, to: node, index });
+  return { ...after, present: { kind: 'served', owner: node, epoch, sinceMs: atMs } };
+}
+
+/** An interruption within an epoch. Its entry may come after later ones. */
+function resumed(record: OutageRecord, entry: Happening): OutageRecord {
+  const { atMs, node, epoch, index, cause, account, interruption, unservedMs } = entry;
+  if (interruption === undefined || node === null) return record;
+  const startMs = Math.round(atMs - (unservedMs ?? interruption.lastedMs));
+  const endMs = startMs + Math.round(interruption.lastedMs);
+  const begun = beginOutage({ atMs: startMs, from: node, epoch, cause });
+  const measured = account === undefined ? begun : withSteps(begun, account, node, atMs);
+  const outage = account?.setback ? withTrouble(measured, account.setback) : measured;
+  // The history joins the oldest interruptions of an epoch, with the service between them.
+  const isUnknown = interruption.count > 1 || account?.isUnknown === true;
+  const late = { ...outage, knownFromMs: isUnknown ? endMs : startMs, endMs, to: node, index };
+  const { present } = record;
+  if (present.kind === 'down') return withInserted(record, late, present.outage.startMs);
+  const isNewest = present.epoch <= epoch && present.owner === node;
+  const served = { kind: 'served', owner: node, epoch, sinceMs: endMs } as const;
+  const after = withInserted(record, late, Infinity);
+  return isNewest && endMs > present.sinceMs ? { ...after, present: served } : after;
+}
+
+/** Another node knows when an epoch last served. */
+function datedLate(record: OutageRecord, { atMs, epoch, unservedMs }: Happening): OutageRecord {
+  if (typeof unservedMs !== 'number') return record;
+  const lastServedMs = Math.round(atMs - unservedMs);
+  const { present } = record;
+  if (present.kind === 'down' && present.outage.knownFromMs > present.outage.startMs)
+    return changed(
+      { ...record, present },
+      { outage: withKnownStart(present.outage, lastServedMs) },
+    );
+  const isAfter = (outage: OpenOutage) => outage.epoch > epoch && outage.takeovers > 0;
+  return withAmended(record, isAfter, (outage) => withKnownStart(outage, lastServedMs));
+}
+
+/** What operators want of the group now. `isStopped` counts only while no node runs it. */
+export type Modes = Readonly<{ isStopped: boolean; isUnwatched: boolean }>;
+
+export function followModes(record: OutageRecord, modes: Modes, atMs: number): OutageRecord {
+  const watched = followMaintenance(record, modes.isUnwatched, atMs);
+  const { present } = watched;
+  if (present.kind !== 'down') return watched;
+  const [from, to] = modes.isStopped
+    ? (['node', 'operator'] as const)
+    : (['operator', 'node'] as const);
+  if (stageOf(present.outage) !== from) return watched;
+  const outage = withStage(present.outage, to, atMs);
+  return changed({ ...watched, present }, { outage, isOrdered: true });
+}
+
+function followMaintenance(record: OutageRecord, isUnwatched: boolean, atMs: number): OutageRecord {
+  const { unwatchedSinceMs: startMs, ...watched } = record;
+  if (startMs === undefined) return isUnwatched ? { ...record, unwatchedSinceMs: atMs } : record;
+  if (isUnwatched) return record;
+  const span = { startMs, endMs: Math.max(startMs, atMs) };
+  return withPast(watched, (past) => ({ ...past, unwatched: [...past.unwatched, span] }));
+}

@@ -1,0 +1,63 @@
+/**
+ * Makes a group's record from the lines that the history still has. The records begin like this when a cluster reaches
+ * `RECORD_LEVEL`. Until then, it answers the operators.
+ *
+ * Only this file reads the text of a line, because the older releases have stored some facts in no other form.
+ */
+import type { GroupState, HistoryEntry } from '../state.ts';
+import { causeOf, type Said } from './causes.ts';
+import { follow, followModes, newRecord } from './follow.ts';
+import type { OutageRecord } from './schema.ts';
+
+const ENDINGS = ['released', 'assigned', 'stopped', 'takeover-failed', 'expired'];
+
+/** `lines` are those of the group. `oldestMs` is the date of the oldest line of the whole history. */
+export function recordFromHistory(
+  group: Pick<GroupState, 'phase' | 'owner' | 'epoch' | 'upTo'>,
+  lines: readonly HistoryEntry[],
+  oldestMs: number,
+): OutageRecord | null {
+  const own = lines.slice(lines.findLastIndex(({ event }) => event === 'deleted') + 1);
+  const forgotten = serviceBefore(group, own);
+  let record =
+    forgotten &&
+    newRecord(oldestMs, { kind: 'served', ...forgotten, sinceMs: oldestMs, isOlder: true });
+  let isStopped = false;
+  for (const line of own) {
+    const { atMs, event, reason, detail } = line;
+    if (atMs === undefined) continue;
+    if (event === 'released' || event === 'serving')
+      isStopped = event === 'released' ? reason === 'boot' : line.upTo !== undefined;
+    if (event === 'assigned' || (event === 'mode' && detail.startsWith('online,')))
+      isStopped = false;
+    record = follow(record, { ...line, atMs, cause: causeOf(line, saidIn(line)) });
+    record &&= followModes(record, { isStopped, isUnwatched: false }, atMs);
+  }
+  return record;
+}
+
+/** The service that went on when the history begins. Null: there was none, or the history does not say. */
+function serviceBefore(
+  { phase, owner, epoch, upTo }: Pick<GroupState, 'phase' | 'owner' | 'epoch' | 'upTo'>,
+  lines: readonly HistoryEntry[],
+): { readonly owner: string; readonly epoch: number } | null {
+  const first = lines.find(({ event }) => event === 'serving' || ENDINGS.includes(event));
+  const isServed = phase === 'serving' && upTo === undefined;
+  if (first === undefined || first.event === 'serving')
+    return isServed && owner !== null && first === undefined ? { owner, epoch } : null;
+  // Only an entry that ends a service has a date. Without one, the group may have been down for long.
+  const isDated =
+    first.unservedMs !== undefined || first.timings.some(({ phase }) => phase === 'detect');
+  const last = first.event === 'assigned' || first.event === 'released' ? first.from : first.node;
+  return last !== null && (isDated || first.event === 'released')
+    ? { owner: last, epoch: 0 }
+    : null;
+}
+
+function saidIn({ event, detail }: HistoryEntry): Said {
+  if (event === 'released') return { by: /^by (.*?)(; wanted on \S+)?$/s.exec(detail)?.[1] };
+  if (event === 'stopped') return { proof: detail.endsWith('guardian') ? 'guardian' : 'owner' };
+  if (event !== 'takeover-failed') return { detail };
+  const [, code, message] = /^(\w+):? ?(.*)$/s.exec(detail) ?? [];
+  return { code, detail: message };
+}
