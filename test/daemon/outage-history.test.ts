@@ -1,6 +1,7 @@
 /** The recorded outages, against the pauses that the client of a simulated cluster has seen. */
 import { expect, it } from 'vitest';
 import { recordOf } from '../../src/cluster/outages/records.ts';
+import { emptyState } from '../../src/cluster/state.ts';
 import { type Reach, ROUND_MS, SILENT_ROUNDS } from '../../src/detector/client-network.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { outagesIn, summaryOf } from '../../src/operator/status/outages.ts';
@@ -19,6 +20,11 @@ const CLIENT_LAG_MS = 900;
 /** node1 serves. */
 async function serving(options: ScenarioClusterOptions = { nodes: 3 }) {
   const cluster = new ScenarioCluster(options);
+  let [committed, committedIndex] = [emptyState, 0];
+  cluster.watched = (_, news) => {
+    if (news.kind === 'applied' && news.index > committedIndex)
+      [committed, committedIndex] = [news.after, news.index];
+  };
   startChecked(cluster);
   const client = assertDefined(cluster.clients[0], 'a client');
   const until = async (holds: () => boolean) =>
@@ -30,10 +36,8 @@ async function serving(options: ScenarioClusterOptions = { nodes: 3 }) {
   await untilServed();
   await cluster.clock.advance(3_000);
   const outages = () => {
-    const replicas = cluster.machines.map(({ driver }) => driver.replica);
-    const newest = replicas.reduce((a, b) => (a.appliedIndex >= b.appliedIndex ? a : b));
     // The first one is the group's first start.
-    return outagesIn(recordOf(newest.state, 'g'), 0).slice(1).map(summaryOf);
+    return outagesIn(recordOf(committed, 'g'), 0).slice(1).map(summaryOf);
   };
   /** Returns how long the client has waited, and the outages since the start. */
   async function suffer(begin: () => void, end: () => void) {

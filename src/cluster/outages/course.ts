@@ -4,7 +4,7 @@ import type { PhaseTiming } from '../../lib/phases.ts';
 import { shortened } from '../../lib/shortened.ts';
 import { type Account, type Cause, type OpenOutage, STEP_LIMIT, type Step } from './schema.ts';
 
-const LONGEST_DETAIL = 300;
+export const LONGEST_DETAIL = 300;
 /** An outage may see thousands of takeovers. It keeps the stages and steps of its first and last ones. */
 const KEPT_STAGES = { first: 5, last: 5 } as const;
 

@@ -20,7 +20,7 @@ import {
   withSteps,
   withTrouble,
 } from './course.ts';
-import { withAmended, withEnded, withInserted, withPast } from './past.ts';
+import { withAmended, withEnded, withInserted } from './past.ts';
 import type { Account, Cause, OpenOutage, OutageRecord, Present } from './schema.ts';
 import { isPlanned, NO_SUMS } from './sums.ts';
 
@@ -85,7 +85,7 @@ export function follow(record: OutageRecord | null, entry: Happening): OutageRec
   }
 }
 
-function changed(record: DownRecord, change: Partial<Down>): DownRecord {
+export function changed(record: DownRecord, change: Partial<Down>): DownRecord {
   return { ...record, present: { ...record.present, ...change } };
 }
 
@@ -94,7 +94,9 @@ function interrupted(record: OutageRecord, entry: Happening): DownRecord {
   const { present } = record;
   if (present.kind === 'down')
     return changed({ ...record, present }, { outage: redated(present, entry) });
-  const { atMs, cause, event } = entry;
+  const { atMs, event } = entry;
+  const by = event === 'released' && present.order ? `, by ${present.order.detail}` : '';
+  const cause = { ...entry.cause, detail: entry.cause.detail + by };
   // A clock may have been set back.
   const earliestMs = present.sinceMs <= atMs ? present.sinceMs : 0;
   const begun = beginOutage({ atMs, from: present.owner, epoch: present.epoch, cause });
@@ -256,27 +258,4 @@ function datedLate(record: OutageRecord, { atMs, epoch, unservedMs }: Happening)
     );
   const isAfter = (outage: OpenOutage) => outage.epoch > epoch && outage.takeovers > 0;
   return withAmended(record, isAfter, (outage) => withKnownStart(outage, lastServedMs));
-}
-
-/** What operators want of the group now. `isStopped` counts only while no node runs it. */
-export type Modes = Readonly<{ isStopped: boolean; isUnwatched: boolean }>;
-
-export function followModes(record: OutageRecord, modes: Modes, atMs: number): OutageRecord {
-  const watched = followMaintenance(record, modes.isUnwatched, atMs);
-  const { present } = watched;
-  if (present.kind !== 'down') return watched;
-  const [from, to] = modes.isStopped
-    ? (['node', 'operator'] as const)
-    : (['operator', 'node'] as const);
-  if (stageOf(present.outage) !== from) return watched;
-  const outage = withStage(present.outage, to, atMs);
-  return changed({ ...watched, present }, { outage, isOrdered: true });
-}
-
-function followMaintenance(record: OutageRecord, isUnwatched: boolean, atMs: number): OutageRecord {
-  const { unwatchedSinceMs: startMs, ...watched } = record;
-  if (startMs === undefined) return isUnwatched ? { ...record, unwatchedSinceMs: atMs } : record;
-  if (isUnwatched) return record;
-  const span = { startMs, endMs: Math.max(startMs, atMs) };
-  return withPast(watched, (past) => ({ ...past, unwatched: [...past.unwatched, span] }));
 }

@@ -6,7 +6,8 @@
  */
 import type { GroupState, HistoryEntry } from '../state.ts';
 import { causeOf, type Said } from './causes.ts';
-import { follow, followModes, newRecord } from './follow.ts';
+import { follow, newRecord } from './follow.ts';
+import { followModes } from './modes.ts';
 import type { OutageRecord } from './schema.ts';
 
 const ENDINGS = ['released', 'assigned', 'stopped', 'takeover-failed', 'expired'];
@@ -31,7 +32,7 @@ export function recordFromHistory(
     if (event === 'assigned' || (event === 'mode' && detail.startsWith('online,')))
       isStopped = false;
     record = follow(record, { ...line, atMs, cause: causeOf(line, saidIn(line)) });
-    record &&= followModes(record, { isStopped, isUnwatched: false }, atMs);
+    record &&= followModes(record, { isStopped }, atMs);
   }
   return record;
 }

@@ -27,7 +27,7 @@ export function withInserted(record: OutageRecord, late: EndedOutage, untilMs: n
   const at = outages.findLastIndex(({ startMs }) => startMs <= late.startMs) + 1;
   const startMs = Math.max(late.startMs, outages[at - 1]?.endMs ?? record.sinceMs);
   const endMs = Math.min(late.endMs, outages[at]?.startMs ?? untilMs);
-  if (endMs <= startMs) return record;
+  if (endMs < startMs || (endMs === startMs && late.endMs > late.startMs)) return record;
   const knownFromMs = Math.min(Math.max(late.knownFromMs, startMs), endMs);
   const fitted = { ...late, ...withStart(late, startMs, knownFromMs), endMs };
   const after = withPast(record, (past) => ({

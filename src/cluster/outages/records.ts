@@ -1,14 +1,14 @@
 /** Keeps the records of all groups in the replicated state. No decision reads them. */
 import { onceForEach } from '../../lib/map.ts';
 import { withEntry, without } from '../apply/result.ts';
-import type { Command } from '../command.ts';
-import { criticalIn } from '../critical.ts';
+import type { Command, CommandOf } from '../command.ts';
 import { RECORD_LEVEL } from '../level.ts';
-import { groupOf, homeOf, inMaintenance, lookup, modeOf } from '../queries.ts';
+import { groupOf, lookup } from '../queries.ts';
 import type { ClusterState, GroupState, HistoryEntry } from '../state.ts';
 import { causeOf, type Said } from './causes.ts';
-import { decided, follow, followModes, type Modes } from './follow.ts';
+import { decided, follow } from './follow.ts';
 import { recordFromHistory } from './from-history.ts';
+import { followModes, modesOf } from './modes.ts';
 import type { OutageRecord } from './schema.ts';
 
 /** Null: the group has never had an owner, or the history of an older release has forgotten it. */
@@ -32,37 +32,48 @@ function replayed({ history }: ClusterState, group: GroupState): OutageRecord | 
   );
 }
 
+/** These lines are about no single group, and may change the mode of any. */
+const OF_MODES: readonly HistoryEntry['event'][] = ['mode', 'volume-mode', 'reboot'];
+
 /** Follows the line that the accepted `command` has just added to the history. */
 export function withOutagesRecorded(
   { before, after }: Readonly<Record<'before' | 'after', ClusterState>>,
   command: Command,
 ): ClusterState {
   const line = after.history.at(-1);
-  const atMs = line?.atMs;
   if (after.level < RECORD_LEVEL || line === undefined) return after;
-  if (before.level < RECORD_LEVEL) return withAll(after, atMs, (group) => replayed(after, group));
-  if (line.group === null) {
-    const mayChangeModes = ['mode', 'volume-mode', 'reboot'].includes(line.event);
-    const known = ({ definition }: GroupState) => recordOf(after, definition.group);
-    return mayChangeModes ? withAll(after, atMs, known) : after;
+  const { atMs, group: name, event } = line;
+  const said = command as Said & Partial<Pick<CommandOf<'assign'>, 'blockedMs' | 'timings'>>;
+  const inMode = (record: OutageRecord | null, group: GroupState) =>
+    record === null || atMs === undefined
+      ? record
+      : followModes(
+          record,
+          modesOf(after, group),
+          atMs,
+          OF_MODES.includes(event) ? said.by : undefined,
+        );
+  if (before.level < RECORD_LEVEL)
+    return withAll(after, (group) => inMode(replayed(after, group), group));
+  if (name === null) {
+    const next = (group: GroupState) => inMode(recordOf(after, group.definition.group), group);
+    return OF_MODES.includes(event) ? withAll(after, next) : after;
   }
-  const group = groupOf(after, line.group);
+  const group = groupOf(after, name);
   if (group === null)
-    return after.outages ? { ...after, outages: without(after.outages, line.group) } : after;
+    return after.outages ? { ...after, outages: without(after.outages, name) } : after;
   if (atMs === undefined) return after;
-  const { account, blockedMs } = command as Said & { readonly blockedMs?: number };
-  const happening = { ...line, atMs, cause: causeOf(line, command as Said), account, blockedMs };
-  // The line has only the first phases of a large group.
-  const timings = 'timings' in command ? command.timings : [];
-  const record = follow(recordOf(after, line.group), { ...happening, timings });
-  return withRecord(after, line.group, record && followModes(record, modesOf(after, group), atMs));
+  // The line has only the first timings of a large group.
+  const { account, blockedMs, timings = [] } = said;
+  const happening = { ...line, atMs, cause: causeOf(line, said), account, blockedMs, timings };
+  return withRecord(after, name, inMode(follow(recordOf(after, name), happening), group));
 }
 
-/** Adds the leader's phases, which come in an entry of their own. */
+/** Adds the leader's phase `decide`, which comes in an entry of its own. */
 export function withDecisionRecorded(
   state: ClusterState,
-  { group, expectedEpoch: epoch, timings }: Extract<Command, { kind: 'report' }>,
-) {
+  { group, expectedEpoch: epoch, timings }: CommandOf<'report'>,
+): ClusterState {
   const record = state.level < RECORD_LEVEL ? null : recordOf(state, group);
   return withRecord(state, group, record && decided(record, { epoch, timings }));
 }
@@ -74,29 +85,10 @@ function withRecord(state: ClusterState, name: string, record: OutageRecord | nu
 
 function withAll(
   state: ClusterState,
-  atMs: number | undefined,
   recordFor: (group: GroupState) => OutageRecord | null,
 ): ClusterState {
-  const records = Object.entries(state.groups).flatMap(([name, group]) => {
-    const record = recordFor(group);
-    if (record === null) return [];
-    return [[name, atMs === undefined ? record : followModes(record, modesOf(state, group), atMs)]];
-  });
+  const records = Object.entries(state.groups)
+    .map(([name, group]) => [name, recordFor(group)] as const)
+    .filter((entry): entry is [string, OutageRecord] => entry[1] !== null);
   return records.length === 0 ? state : { ...state, outages: Object.fromEntries(records) };
-}
-
-function modesOf(state: ClusterState, group: GroupState): Modes {
-  const { definition, unmanaged, upTo } = group;
-  const hasUnmanagedPart =
-    unmanaged.length > 0 &&
-    criticalIn(definition.resources).some(({ name }) => unmanaged.includes(name));
-  const isMaintained = inMaintenance(state, group);
-  return {
-    // In maintenance, only a group that was running gets an owner again.
-    isStopped:
-      upTo !== undefined ||
-      modeOf(state, group) === 'standby' ||
-      (isMaintained && homeOf(state, group) === null),
-    isUnwatched: hasUnmanagedPart || isMaintained,
-  };
 }

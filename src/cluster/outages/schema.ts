@@ -97,6 +97,8 @@ const presentSchema = z.discriminatedUnion('kind', [
     sinceMs: finite,
     /** The service is older than the record. */
     isOlder: z.literal(true).optional(),
+    /** The operator whose new mode will end the service. The planner's release names only the mode. */
+    order: fields({ detail: text }).optional(),
   }),
   z.strictObject({
     kind: z.literal('down'),

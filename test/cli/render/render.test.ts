@@ -269,20 +269,21 @@ describe('timeline', () => {
   it('of a failover from node1 to node2, decided by node3', () => {
     expect(`\n${renderTimeline(plain, TIMELINE).join('\n')}\n`).toBe(`
 ledger  epoch 6  failover from node1 to node2  358 ms in all
-  silence on lan-a 204 ms, lan-b 204 ms, seen by node3
-  detect       node3  ███████████████████████████                         204 ms
-  elect        node3                             ██                        18 ms
-  decide       node3                               █                        6 ms
-  fence        node2                                ██                     14 ms
-  mount        node2                                  ████████             61 ms
-  address      node2                                     ▏                  2 ms
-  application  node2                                          ████         35 ms
-  serve        node2                                              ███      20 ms
+  Dec  8 03:05:09, unplanned: node1 stopped answering (silence on lan-a and
+  lan-b)
+  detect             node3  ██████████████████████                        204 ms
+  elect              node3                        ██                       18 ms
+  decide             node3                          █                       6 ms
+  fence        disk  node2                           █                     14 ms
+  mount        data  node2                            ███████              61 ms
+  address      ip    node2                               ▏          0 ms of 2 ms
+  application  app   node2                                   ████          35 ms
+  serve        app   node2                                       ██        20 ms
 `);
   });
 
   it('on a console without block characters', () => {
-    const chart = renderTimeline({ ...plain, unicode: false }, TIMELINE).slice(2);
+    const chart = renderTimeline({ ...plain, unicode: false }, TIMELINE).slice(3);
     expect(chart.join('')).toMatch(/^[\x20-\x7e]+$/);
     expect(chart[5]).toContain('|');
   });
@@ -349,7 +350,7 @@ INDEX  WHEN             GROUP   EPOCH  EVENT
 3      -                -       -      the cluster was created
 1036   ${when}  ledger  6      failover: node1 -> node2; silence, seen by node3 (silent: lan-a 204 ms, lan-b 204 ms)
 1038   ${when}  ledger  6      node2 reserved ledger-disk
-1041   ${when}  ledger  6      served by node2, detect 204 ms, elect 18 ms, decide 6 ms
+1041   ${when}  ledger  6      served by node2 (detect 204 ms, elect 18 ms, decide 6 ms)
 `);
   });
 

@@ -8,7 +8,7 @@ import type { Explanation, GroupStatus } from '../../../src/operator/api/operato
 import { whyGroup, whyNode } from '../../../src/operator/explain/why.ts';
 import { whyTimeouts } from '../../../src/operator/explain/why-timeouts.ts';
 import { INQUORATE, QUORATE } from '../server/fake-daemon.ts';
-import { entry, HISTORY } from '../server/fake-history.ts';
+import { entry, HISTORY, OUTAGE } from '../server/fake-history.ts';
 
 const line = (index: number, change: Partial<HistoryEntry>): HistoryEntry =>
   entry(index, { node: null, ...change });
@@ -50,12 +50,14 @@ it.each([
 describe('why a group', () => {
   it('is where a failover by silence has brought it', () => {
     const before = line(900, { epoch: 5, node: 'node1', reason: 'boot' });
-    expect(told(whyGroup(QUORATE, [before, ...HISTORY], 'ledger'))).toEqual([
+    expect(told(whyGroup(QUORATE, [before, ...HISTORY], 'ledger', [OUTAGE]))).toEqual([
       '1036 Epoch 6 was given to node2 by failover. The leader, node3, had heard nothing from node1. ' +
         'Silence: 204 ms on lan-a, 204 ms on lan-b.',
       '1038 node2 reserved ledger-disk, which now refuses writes of older epochs.',
-      '1041 node2 began to answer clients. Phases: detect 204 ms, elect 18 ms, decide 6 ms, ' +
-        'fence 14 ms, mount 61 ms, address 2 ms, application 35 ms, serve 20 ms.',
+      '1041 node2 began to answer clients.',
+      '1041 It has had an unplanned outage of 358 ms (failover from node1 to node2) from Dec  8 03:05:09. ' +
+        'Cause: node1 stopped answering (silence on lan-a and lan-b). The time went to: ' +
+        'detect 204 ms, elect 18 ms, decide 6 ms, disk 14 ms, data 61 ms, ip 0 ms, app 55 ms.',
       'now node1 may still be running. It can do no harm: the disk rejects its writes.',
       'now node1 cannot take ledger: not heard (NODE_DEAD).',
     ]);
@@ -86,20 +88,10 @@ describe('why a group', () => {
     );
   });
 
-  it('answered late, although every phase was short: what lies between them is told', () => {
-    const on = { node: 'node2', incarnation: 1 };
-    const timings = [
-      { ...on, phase: 'fence', startedMs: 100, durationMs: 40 },
-      { ...on, phase: 'mount', startedMs: 120, durationMs: 80 },
-      { ...on, phase: 'address', startedMs: 4_500, durationMs: 10 },
-    ] as const;
-    const history = HISTORY.map((entry) =>
-      entry.event === 'serving' ? { ...entry, timings } : entry,
-    );
-    const words = told(whyGroup(QUORATE, history, 'ledger')).join(' ');
-    expect(words).toMatch(
-      /address 10 ms\. The other 4\.3 s were spent waiting until the old owner/,
-    );
+  it('is where it is, also after other groups have pushed its entries out of the history', () => {
+    const answer = whyGroup(QUORATE, [], 'ledger', [OUTAGE]);
+    expect(answer?.answer[1]).toBe('It failed over, because node1 stopped answering.');
+    expect(told(answer)[0]).toMatch(/^1041 It has had an unplanned outage of 358 ms/);
   });
 
   it('was moved, by whose order, and that the old owner had stopped', () => {
@@ -151,7 +143,7 @@ describe('why a group', () => {
       'node2 has a long lease, so there is no failover.',
     ],
   ])('is served with %j: %s', (change, outlook) => {
-    expect(whyGroup(withGroup(change), HISTORY, 'ledger')?.answer).toEqual([
+    expect(whyGroup(withGroup(change), HISTORY, 'ledger', [OUTAGE])?.answer).toEqual([
       'ledger is served by node2 in epoch 6.',
       'It failed over, because node1 stopped answering.',
       outlook,

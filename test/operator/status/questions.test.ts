@@ -60,7 +60,8 @@ it('each part is the same as in the whole status', async () => {
   expect(await view.statusDigest({})).toEqual({ ...whole, data: digestOf(whole) });
   const { history } = cluster.machine('node1').driver.replica.state;
   for (const { group } of GROUPS) {
-    const data = whyGroup(whole.data, history, group);
+    const [report] = (await view.outages({ group, limit: 10 })).data;
+    const data = whyGroup(whole.data, history, group, report?.outages);
     expect(await view.whyGroup({ group })).toEqual({ ...whole, data });
   }
   await expect(view.whyGroup({ group: 'constructor' })).rejects.toMatchObject({

@@ -1,4 +1,5 @@
 /** What operators see of a replicated database. */
+
 import { describe, expect, it } from 'vitest';
 import { move } from '../../../src/cli/groups/move.ts';
 import { renderGroupsAlone } from '../../../src/cli/render/status.ts';
@@ -20,7 +21,8 @@ import { AlertWatch, LOOK_EVERY_MS } from '../../../src/operator/notify/alert-wa
 import { writerFor } from '../../../src/operator/server/disclosure.ts';
 import { whatIf } from '../../../src/operator/what-if/what-if.ts';
 import { aContext } from '../../cli/a-context.ts';
-import { applyAll, assign, onN1, stoppedN1 } from '../../cluster/a-cluster.ts';
+import { applyAll, assign, stoppedN1 } from '../../cluster/a-cluster.ts';
+import { DatedCluster } from '../../cluster/outages/a-record.ts';
 import { alive, dead, Leader, runs, TIMEOUTS } from '../../planner/a-plan.ts';
 import {
   ALONE,
@@ -344,16 +346,11 @@ describe('why and the history', () => {
   });
 
   it('name a crash of the primary as the cause of the failover', () => {
-    const detail = 'n1: PRIMARY_CRASHED';
-    const evidence = { kind: 'reported', observer: 'n3', perInterconnectMs: {}, detail } as const;
-    const state = applyAll(
-      paired,
-      stoppedN1,
-      { kind: 'takeover-failed', ...onN1, code: 'PRIMARY_CRASHED', detail: 'db: SIGKILL' },
-      assign('web', 1, 'n2', { reason: 'failover', evidence }),
-    );
+    const cluster = DatedCluster.serving().stop(2_000, { unservedMs: 10 });
+    cluster.fail(2_001, { code: 'PRIMARY_CRASHED' }).assign(2_010, 'n2').serve(2_100);
+    const { outages } = cluster.report(3_000);
     expect(
-      whyGroup(statusOf(state, {}, { owner: 'n2', epoch: 2 }), state.history, 'web')?.answer,
+      whyGroup(statusOf(paired, {}, { owner: 'n2', epoch: 2 }), [], 'web', outages)?.answer,
     ).toContain('It failed over, because its database crashed on n1.');
   });
 
