@@ -26,16 +26,16 @@ const DRAFTS = 'holdfast-drafts';
 /** Changes with each "Sign out". All tabs share it, so also one that was asleep learns of that. */
 const SIGN_OUT = 'holdfast-sign-out';
 const KEEP_MS = 24 * 3_600_000;
+const PRUNE_EVERY_MS = 60_000;
 
 let owner: string | null = null;
 const drafts = new Map<string, Draft>();
 const listeners = new Set<() => void>();
 
-/** Call it when the page loads, before any account is known. */
-export function watchSignOuts(): void {
-  const stored = read();
-  if (stored !== null) write(stored);
-  else sessionStorage.removeItem(DRAFTS);
+/** Deletes what has expired or was signed out. Call it when the page loads, before any account is known. */
+export function guardDrafts(): void {
+  pruneStorage();
+  setInterval(pruneStorage, PRUNE_EVERY_MS);
   window.addEventListener('storage', ({ key }) => {
     if (key !== SIGN_OUT) return;
     clear();
@@ -86,6 +86,12 @@ export function updateDraft(title: string, change: Partial<Draft>): void {
 export function onDraftChange(listener: () => void, signal?: AbortSignal): void {
   listeners.add(listener);
   signal?.addEventListener('abort', () => listeners.delete(listener));
+}
+
+function pruneStorage(): void {
+  const stored = read();
+  if (stored !== null) write(stored);
+  else sessionStorage.removeItem(DRAFTS);
 }
 
 function clear(): void {

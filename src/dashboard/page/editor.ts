@@ -106,7 +106,7 @@ function followDraft(title: string, editor: NumberedTextArea, signal: AbortSigna
     if (lines[0] !== undefined) editor.goTo(lines[0]);
   };
   const goToClicked = ({ target }: Event): void => {
-    const { line } = (target as HTMLElement).dataset;
+    const { goTo: line } = (target as HTMLElement).dataset;
     if (line !== undefined) editor.goTo(Number(line));
   };
   // The page reloads itself when the session has ended, and the draft survives that.

@@ -5,16 +5,16 @@ import {
   allDrafts,
   claimDrafts,
   type Draft,
+  guardDrafts,
   onDraftChange,
   updateDraft,
-  watchSignOuts,
 } from './drafts.ts';
 import type { Facts } from './facts.ts';
 import { OUTCOMES } from './outcome.ts';
 import { followOrders } from './sent-orders.ts';
 
 export function startNotices(): void {
-  watchSignOuts();
+  guardDrafts();
   onDraftChange(draw);
   byId('dialog').addEventListener('toggle', draw);
   byId('notices').addEventListener('click', ({ target }) => {
@@ -37,7 +37,7 @@ function draw(): void {
 
 function noticeOf({ title, edit, order }: Draft): HTMLElement {
   const { tone, word } =
-    order === null ? { tone: 'off' as const, word: 'Not applied' } : OUTCOMES[order.state];
+    order === null ? { tone: 'off' as const, word: 'Unfinished' } : OUTCOMES[order.state];
   const text = order?.text || 'This tab keeps your text.';
   const dismiss = h(
     'button',
@@ -45,12 +45,11 @@ function noticeOf({ title, edit, order }: Draft): HTMLElement {
     'Dismiss',
     h('span', { class: 'visually-hidden' }, ` ${title}`),
   );
-  const button =
-    edit === null ? dismiss : buttonsFor('group', edit.group)('edit', 'Continue editing');
   return h(
     'div',
     { class: `notice ${tone}` },
     h('div', {}, mark(tone, `${title}: ${word.toLowerCase()}`), h('p', {}, text)),
-    edit === null && order?.state === 'waiting' ? '' : button,
+    edit === null ? '' : buttonsFor('group', edit.group)('edit', 'Continue editing'),
+    order === null || order.state === 'waiting' ? '' : dismiss,
   );
 }

@@ -36,6 +36,8 @@ export function confirmOrder({ title, consequence, verb, choice, request }: Ques
   const cancel = closingButton('Cancel');
   cancel.autofocus = true;
   const confirm = h('button', { type: 'submit', class: 'order', id: 'confirm' }, verb);
+  // The second half of a double click must not confirm the step that the first half has brought up.
+  confirm.addEventListener('click', (event) => event.detail > 1 && event.preventDefault());
   const signal = openDialog(
     title,
     [h('p', {}, consequence), choice ?? '', label],

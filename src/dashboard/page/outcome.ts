@@ -16,7 +16,7 @@ export function outcomeView({ state, text, mistakes = [] }: OrderState): readonl
   return [
     h(
       'div',
-      { class: `outcome ${tone}` },
+      { class: `outcome ${tone}`, tabindex: '0' },
       mark(tone, word),
       text && h('p', {}, text),
       ...mistakes.map(mistakeView),
@@ -29,6 +29,6 @@ function mistakeView({ line, code, detail, remedy }: Mistake): HTMLElement {
   const place =
     line === 0
       ? []
-      : [h('button', { type: 'button', 'data-line': String(line) }, `line ${line}`), ': '];
+      : [h('button', { type: 'button', 'data-go-to': String(line) }, `line ${line}`), ': '];
   return h('p', {}, ...place, `${detail} (${code})\n`, quiet(remedy));
 }

@@ -96,6 +96,7 @@ test('an edit that is rolled back stays open, with the error of the program and 
   expect(await violationsOf(page)).toEqual([]);
   await picture(page, 'failed-edit');
   await page.setViewportSize({ width: 390, height: 740 });
+  await press(page, `line ${lineOf(typed, 'name: extra')}`);
   await picture(page, 'failed-edit-phone');
   expect(await misfitsOf(page, 390)).toEqual([]);
 
@@ -157,33 +158,32 @@ test.each([
   expect(await textOf(page)).toContain(`priority: ${priority}`);
 });
 
-test('the text survives Escape, Cancel, a reload, a lost sign-in and a dead daemon', async () => {
+const LOSSES: Readonly<Record<string, (page: Page) => Promise<unknown>>> = {
+  Escape: (page) => page.keyboard.press('Escape'),
+  Cancel: (page) => press(page, 'Cancel'),
+  'a reload': (page) => page.reload(),
+  async 'a lost sign-in'(page) {
+    await stage.restartDashboard();
+    await stage.enter(page);
+  },
+  async 'a dead daemon'(page) {
+    stage.cluster.powerOff(HERE);
+    await press(page, 'Show changes');
+    await textWith(page, '#dialog-error', 'DAEMON_UNREACHABLE');
+    await page.reload();
+    stage.cluster.startDaemon(HERE);
+    await stage.cluster.rejoined(HERE);
+  },
+};
+
+test.each(Object.entries(LOSSES))('the text and the reason survive %s', async (_, lose) => {
   const page = await stage.open();
   const typed = await type(page, withSecret);
   await page.getByLabel('Reason').fill('ticket 4711');
-  const losses = [
-    () => page.keyboard.press('Escape'),
-    () => press(page, 'Cancel'),
-    () => page.reload(),
-    async () => {
-      await stage.restartDashboard();
-      await stage.enter(page);
-    },
-    async () => {
-      stage.cluster.powerOff(HERE);
-      await press(page, 'Show changes');
-      await textWith(page, '#dialog-error', 'DAEMON_UNREACHABLE');
-      await page.reload();
-      stage.cluster.startDaemon(HERE);
-    },
-  ];
-  for (const lose of losses) {
-    await lose();
-    await press(page, CONTINUE);
-    expect(await textOf(page)).toBe(typed);
-    expect(await page.getByLabel('Reason').inputValue()).toBe('ticket 4711');
-  }
-  await stage.cluster.rejoined(HERE);
+  await lose(page);
+  await press(page, CONTINUE);
+  expect(await textOf(page)).toBe(typed);
+  expect(await page.getByLabel('Reason').inputValue()).toBe('ticket 4711');
 });
 
 test('the browser asks before it closes a tab with an open edit', async () => {
