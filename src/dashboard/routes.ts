@@ -56,6 +56,8 @@ const ROUTES: Readonly<Record<string, Route>> = {
 };
 
 const NAME = /(?<=^\/v1\/(?:groups|volumes|members)\/)\w[\w.-]{0,63}(?=\/)/;
+/** As many as `holdfast logs` shows. */
+const OUTPUT_LINES = 50;
 const DIGEST_KEY = randomBytes(32);
 
 /** @throws {HoldfastError} UNKNOWN_ROUTE, ROLE_MISSING, BAD_REQUEST, or the daemon's refusal */
@@ -124,7 +126,10 @@ async function output(asked: Asked) {
     // One after the other, because a node answers only a few questions at once.
     for (const { resource } of found.resources) {
       const { text } = (await daemon.get('output', { group, node, resource })).data;
-      if (text !== '') tails.push({ resource, text: cleanText(text) });
+      const lines = cleanText(text)
+        .split(/(?<=\n)/)
+        .slice(-OUTPUT_LINES);
+      if (text !== '') tails.push({ resource, text: lines.join('') });
     }
     return tails;
   };
