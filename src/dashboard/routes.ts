@@ -26,6 +26,7 @@ import {
   start,
   stop,
 } from './order-routes.ts';
+import { outagesOf, recentOutages, recoveries } from './outage-routes.ts';
 import type { Role, User } from './page/roles.ts';
 
 /** `role` is needed for the group in the path. With null, `run` itself filters or checks. */
@@ -35,11 +36,15 @@ const ROUTES: Readonly<Record<string, Route>> = {
   'GET /v1/status': [null, statusWithDigest],
   'GET /v1/status/digest': [null, statusDigest],
   'GET /v1/history': [null, history],
-  'GET /v1/timeline': [null, timelines],
   'GET /v1/latency': [null, ({ daemon }) => daemon.get('latency', {})],
   'GET /v1/members/NAME/why': [null, (asked) => why(asked, whyNode)],
   'GET /v1/groups/NAME/why': ['look', explainGroup],
   'GET /v1/volumes/NAME/why': ['look', (asked) => why(asked, whyVolume)],
+  'GET /v1/groups/NAME/outages/recent': ['look', recentOutages],
+  'GET /v1/groups/NAME/outages/day': ['look', outagesOf('day')],
+  'GET /v1/groups/NAME/outages/month': ['look', outagesOf('month')],
+  'GET /v1/groups/NAME/outages/year': ['look', outagesOf('year')],
+  'GET /v1/volumes/NAME/timeline': ['look', recoveries],
   // A program may print a password, so `look` is not enough.
   'GET /v1/groups/NAME/output': ['move', output],
   'POST /v1/groups/NAME/move': ['move', move],
@@ -95,11 +100,6 @@ async function statusWithDigest({ daemon, user }: Asked) {
 
 async function history({ daemon, user }: Asked) {
   const whole = await daemon.get('history', { limit: HISTORY_LIMIT });
-  return { ...whole, data: whole.data.filter((entry) => isVisible(user, entry)) };
-}
-
-async function timelines({ daemon, user }: Asked) {
-  const whole = await daemon.get('timelines', {});
   return { ...whole, data: whole.data.filter((entry) => isVisible(user, entry)) };
 }
 

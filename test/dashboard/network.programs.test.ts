@@ -211,7 +211,7 @@ describe('an account', () => {
     expect(the.daemon.asked.filter(([what]) => what !== 'status')).toEqual([]);
   });
 
-  it.each(['status', 'history?group=ledger', 'timeline', 'members/node1/why'])(
+  it.each(['status', 'history?group=ledger', 'members/node1/why'])(
     'sees no other group in %s',
     async (path) => {
       expect((await the.ask(session, `/v1/${path}`)).text).toContain('ledger');

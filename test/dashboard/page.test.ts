@@ -81,7 +81,8 @@ it.each([
   const path = '../../src/dashboard/page/view-groups.ts';
   const { groupsView } = await import(path);
   const user = { name: 'ann', look: [], move: [], define: [], [role]: [ledger.group] };
-  const facts = { user, status: { data: QUORATE }, history: { data: [] }, timelines: { data: [] } };
-  groupsView(facts, new Map([[ledger.group, '']]));
+  const facts = { user, status: { data: QUORATE }, history: { data: [] } };
+  const records = { details: () => ({ kind: 'missing', why: '' }) };
+  groupsView(facts, records, new Map([[ledger.group, { period: 'day', chart: '' }]]));
   expect(new Set(offered)).toEqual(new Set(['open', 'why', ...actions]));
 });

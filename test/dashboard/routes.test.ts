@@ -12,6 +12,11 @@ const NODE = { kind: 'node', node: 'node1' };
 const GUARDED: readonly Row[] = [
   ['GET /v1/groups/NAME/why', 'look', 'web'],
   ['GET /v1/volumes/NAME/why', 'look', 'web'],
+  ['GET /v1/groups/NAME/outages/recent', 'look', 'web'],
+  ['GET /v1/groups/NAME/outages/day', 'look', 'web'],
+  ['GET /v1/groups/NAME/outages/month', 'look', 'web'],
+  ['GET /v1/groups/NAME/outages/year', 'look', 'web'],
+  ['GET /v1/volumes/NAME/timeline', 'look', 'web'],
   ['GET /v1/groups/NAME/output', 'move', 'web'],
   ['POST /v1/groups/NAME/move', 'move', 'web', { to: 'node1' }],
   ['POST /v1/groups/NAME/cleanup', 'move', 'web'],
@@ -28,15 +33,9 @@ const GUARDED: readonly Row[] = [
   ['POST /v1/mode', 'define', ALL, { subject: NODE, mode: 'maintenance' }],
 ];
 /** These leave out the groups that the user may not see. */
-const OPEN = [
-  'status',
-  'status/digest',
-  'history',
-  'timeline',
-  'latency',
-  'orders',
-  'members/NAME/why',
-].map((path) => `GET /v1/${path}`);
+const OPEN = ['status', 'status/digest', 'history', 'latency', 'orders', 'members/NAME/why'].map(
+  (path) => `GET /v1/${path}`,
+);
 
 async function reachesDaemon([route, , , body]: Row, role: Role, group: string): Promise<boolean> {
   const [method = '', path = ''] = route.replace('NAME', 'web').split(' ');

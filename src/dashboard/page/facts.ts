@@ -1,11 +1,10 @@
-/** Loads all that the page shows. */
+/** Loads all that the page shows, apart from the records of outages. */
 
-import type { HistoryEntry } from '../../cluster/state.ts';
 import type {
   Answer,
   ClusterStatus,
+  HistoryLine,
   LatencyStatus,
-  Timeline,
 } from '../../operator/api/operator.ts';
 import { ask } from './daemon.ts';
 import type { KnownMember } from './other-nodes.ts';
@@ -14,14 +13,11 @@ import type { User } from './roles.ts';
 export type Facts = Readonly<{
   /** When the node last confirmed the status, on the browser's wall clock. */
   atMs: number;
-  /** When the status arrived. The ages in it count up to this moment. */
-  loadedMs: number;
   user: User;
   /** The address of the operator's Grafana. */
   grafana: Answer<string | null>;
   status: Answer<ClusterStatus> & { readonly digest?: string };
-  history: Answer<readonly HistoryEntry[]>;
-  timelines: Answer<readonly Timeline[]>;
+  history: Answer<readonly HistoryLine[]>;
 }>;
 
 /** Asks only for a digest while nothing changes. The result then has the same `status` object as `old`. */
@@ -30,10 +26,9 @@ export async function loadFacts(old: Facts | null): Promise<Facts> {
   return await reload(old);
 }
 
-async function isStillTrue({ status, history, timelines }: Facts): Promise<boolean> {
+async function isStillTrue({ status, history }: Facts): Promise<boolean> {
   // The dashboard shares each answer for a moment, so the past may have arrived without the newest entry.
-  if ([history, timelines].some(({ appliedIndex }) => appliedIndex !== status.appliedIndex))
-    return false;
+  if (history.appliedIndex !== status.appliedIndex) return false;
   return (await ask<string>('/v1/status/digest')).data === status.digest;
 }
 
@@ -44,14 +39,12 @@ async function reload(old: Facts | null): Promise<Facts> {
   // In this order, the roles are never older than the digest, which covers them.
   const { data: user } = await ask<User>('/v1/user');
   const isSameUser = JSON.stringify(user) === JSON.stringify(old?.user);
-  const past = <T>(path: string, known: Answer<T> | undefined) =>
-    isSameUser && known?.appliedIndex === status.appliedIndex ? known : ask<T>(path);
-  const [history, timelines, grafana] = await Promise.all([
-    past('/v1/history', old?.history),
-    past('/v1/timeline', old?.timelines),
+  const isSameLog = old !== null && isSameUser && old.history.appliedIndex === status.appliedIndex;
+  const [history, grafana] = await Promise.all([
+    isSameLog ? old.history : ask<readonly HistoryLine[]>('/v1/history'),
     old?.grafana ?? ask<string | null>('/v1/grafana'),
   ]);
-  return { atMs, loadedMs: atMs, user, grafana, status, history, timelines };
+  return { atMs, user, grafana, status, history };
 }
 
 /** What the dashboard can tell without its daemon. */

@@ -11,18 +11,20 @@ import { byId, type Child, disable, h, show, showInSight } from './dom.ts';
 import { type Bearings, type Facts, loadBearings, loadFacts, loadLatencies } from './facts.ts';
 import { resumeNotices, startNotices } from './notices.ts';
 import { act } from './orders.ts';
+import { type Choice, Records } from './records.ts';
 import { followTheme } from './theme.ts';
 import { groupsView } from './view-groups.ts';
 import { grafanaView, historyView } from './view-history.ts';
 import { lostHeadline, lostView, noMajorityView, unknownHeadline } from './view-lost.ts';
 import { nodesView } from './view-nodes.ts';
-import { ownerRows } from './view-owners.ts';
+import { groupsOnAxis, ownerRows } from './view-owners.ts';
 import { alertsView, type Headline, headline, lastView } from './view-verdict.ts';
 import { volumesView } from './view-volumes.ts';
 
 const EVERY_MS = 1_000;
 /** Events come in bursts. One request serves a whole burst. */
 const SETTLE_MS = 80;
+const FIRST_CHOICE: Choice = { period: 'month', chart: '' };
 const SIGNED_OUT = ['SIGN_IN_NEEDED', 'DASHBOARD_LINK'];
 
 let facts: Facts | null = null;
@@ -32,8 +34,10 @@ let latencies: readonly LatencyStatus[] = [];
 let trouble: Error | null = null;
 let events: AbortController | null = null;
 let isLoading = false;
-/** The open groups and volumes, each with the epoch or generation of its chart. '' means the newest. */
-const opened = new Map<string, string>();
+/** Something has changed during a load, so another one follows. */
+let isDue = false;
+const records = new Records();
+const opened = new Map<string, Choice>();
 
 /** The heading, and below it what to do if this node cannot tell the state. */
 function verdictView(lostForMs: number): readonly [Headline, readonly Child[]] {
@@ -67,13 +71,13 @@ function draw(): void {
   show(byId('cluster-name'), facts.status.clusterId);
   show(byId('dangers'), alertsView(facts));
   show(byId('last'), ...lastView(facts));
-  show(byId('groups'), ...groupsView(facts, opened));
+  show(byId('groups'), ...groupsView(facts, records, opened));
   byId('owners-section').hidden = facts.status.data.groups.length === 0;
-  show(byId('owners'), ...ownerRows(facts, lostForMs).map(({ view }) => view()));
+  show(byId('owners'), ...ownerRows(facts, records, lostForMs).map(({ view }) => view()));
   byId('volumes-section').hidden = !facts.status.data.volumes?.length;
-  show(byId('volumes'), ...volumesView(facts, opened));
+  show(byId('volumes'), ...volumesView(facts, records, opened));
   drawNodes(facts);
-  show(byId('history'), historyView(facts.history.data, null));
+  show(byId('history'), historyView(facts.history, null));
   show(byId('grafana'), grafanaView(facts.grafana.data));
   if (lostForMs > 0) disableRequests();
 }
@@ -84,7 +88,7 @@ function drawNodes(shown: Facts): void {
 
 /** The bars move with the axis. With many groups, those out of sight would take most of the page's time. */
 function moveBars(): void {
-  if (facts !== null && trouble === null) showInSight(byId('owners'), ownerRows(facts, 0));
+  if (facts !== null && trouble === null) showInSight(byId('owners'), ownerRows(facts, records, 0));
 }
 
 /** Each button but those that open a group needs an answer. The next `draw` enables them again. */
@@ -94,12 +98,15 @@ function disableRequests(): void {
 }
 
 async function refresh(): Promise<void> {
+  isDue ||= isLoading;
   if (isLoading) return;
-  isLoading = true;
+  [isLoading, isDue] = [true, false];
+  let hasNewRecords = false;
   const drawn = trouble === null ? facts?.status : undefined;
   try {
-    facts = await loadFacts(facts);
-    trouble = null;
+    const loaded = await loadFacts(facts);
+    hasNewRecords = await records.update(loaded, groupsOnAxis(loaded, byId('owners')), opened);
+    [facts, trouble] = [loaded, null];
   } catch (error) {
     trouble = error as Error;
     const isSignedOut = SIGNED_OUT.includes(trouble.name);
@@ -108,10 +115,19 @@ async function refresh(): Promise<void> {
     if (!isSignedOut && facts === null) bearings ??= await loadBearings();
   }
   isLoading = false;
-  if (facts !== null && trouble === null && facts.status === drawn) {
+  if (facts !== null && trouble === null && facts.status === drawn && !hasNewRecords) {
     moveBars();
     drawNodes(facts);
   } else draw();
+  if (isDue && trouble === null) setTimeout(refresh, SETTLE_MS);
+}
+
+/** Shows a choice of the reader at once, and loads the record that it needs. */
+function choose(name: string, choice: Choice | null): void {
+  if (choice === null) opened.delete(name);
+  else opened.set(name, choice);
+  draw();
+  void refresh();
 }
 
 async function tick(): Promise<void> {
@@ -136,10 +152,8 @@ function clicked({ target }: Event): void {
   if (data?.['action'] === 'sign-out') return void signOut().finally(() => location.reload());
   if (data === undefined || facts === null) return;
   const { action, group = '' } = data;
-  if (action !== 'open')
-    act(facts, data).catch((error) => tell('That failed', h('pre', {}, messageOf(error))));
-  else if (!opened.delete(group)) opened.set(group, '');
-  draw();
+  if (action === 'open') choose(group, opened.has(group) ? null : FIRST_CHOICE);
+  else act(facts, data).catch((error) => tell('That failed', h('pre', {}, messageOf(error))));
 }
 
 async function start(): Promise<void> {
@@ -149,10 +163,10 @@ async function start(): Promise<void> {
   window.addEventListener('resize', draw);
   window.addEventListener('beforeprint', draw);
   window.addEventListener('scroll', moveBars);
+  window.addEventListener('scrollend', refresh);
   byId('cluster').addEventListener('change', ({ target }) => {
-    const { name, value } = target as HTMLSelectElement;
-    opened.set(name, value);
-    draw();
+    const { name, value, dataset } = target as HTMLSelectElement;
+    choose(name, { ...FIRST_CHOICE, ...opened.get(name), [String(dataset['choice'])]: value });
   });
   byId('sign-in').addEventListener('submit', (event) => {
     event.preventDefault();

@@ -1,4 +1,4 @@
-/** One line for each group. An open group also shows its resources, its measured times and its log. */
+/** One line for each group. An open group also shows its resources, its outages and its log. */
 import type { ClusterStatus, GroupStatus, MirrorStatus } from '../../operator/api/operator.ts';
 import { estimateText, servedSinceText } from '../../operator/explain/entry.ts';
 import { mirrorText, STEADY_LAG } from '../../operator/explain/mirror-text.ts';
@@ -6,9 +6,10 @@ import { isOnItsWay, servesClients } from '../../operator/explain/problem-line.t
 import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
 import type { Facts } from './facts.ts';
 import { refusalOfMove, refusalOfOrders } from './offers.ts';
+import type { Choice, Opened, Records } from './records.ts';
 import { ALL, may } from './roles.ts';
-import { failoverView } from './view-failover.ts';
 import { historyView } from './view-history.ts';
+import { availabilityView, outageChartsView, outagesView } from './view-outages.ts';
 
 const TONES: Readonly<Record<string, Tone>> = {
   started: 'good',
@@ -32,7 +33,7 @@ const BACK_TO_SERVICE = {
 };
 
 /** The order never depends on the state, so no button moves away under the pointer. */
-export function groupsView(facts: Facts, opened: ReadonlyMap<string, string>): readonly Child[] {
+export function groupsView(facts: Facts, records: Records, opened: Opened): readonly Child[] {
   const { groups } = facts.status.data;
   if (groups.length === 0 && !may(facts.user, 'look', ALL))
     return [h('p', {}, 'No group that your account may see.')];
@@ -40,7 +41,7 @@ export function groupsView(facts: Facts, opened: ReadonlyMap<string, string>): r
     return [h('p', {}, 'No groups. Define one with holdfast apply -f FILE.')];
   return groups.map((status) => {
     const { group, owner, mode, why, upTo } = status;
-    const epoch = opened.get(group);
+    const choice = opened.get(group);
     const button = buttonsFor('group', group);
     const reach = upTo?.isUp ? `, up to ${upTo.resource} on ${owner}` : '';
     const refusal = refusalOfOrders(facts.status.data);
@@ -63,7 +64,7 @@ export function groupsView(facts: Facts, opened: ReadonlyMap<string, string>): r
       below: (status.mirrors ?? []).map(mirrorLine),
       place: status.resources.flatMap(({ address }) => address ?? []).join(', '),
       buttons: [button('why', 'Why'), may(facts.user, 'move', group) ? next : ''],
-      inside: epoch === undefined ? null : insideView(facts, status, epoch),
+      inside: choice === undefined ? null : insideView(facts, status, records, choice),
     });
   });
 }
@@ -128,10 +129,15 @@ export function foldedLine(
 
 export const part = (title: string, ...body: Child[]) => h('div', {}, h('h4', {}, title), ...body);
 
-function insideView(facts: Facts, status: GroupStatus, epoch: string) {
-  const { user, history, timelines } = facts;
+function insideView(
+  facts: Facts,
+  status: GroupStatus,
+  records: Records,
+  { period, chart }: Choice,
+) {
+  const { user, history } = facts;
   const { group, mode, unmanaged = [] } = status;
-  const isOwn = (entry: { group: string | null }) => entry.group === group;
+  const details = records.details(group, period);
   const resources = status.resources.map(({ resource, type, state, code, detail }) => {
     const { verb, failure } = status.orders?.[resource] ?? {};
     const labels = [
@@ -174,13 +180,15 @@ function insideView(facts: Facts, status: GroupStatus, epoch: string) {
       h('p', {}, quiet(spares.join(' '))),
       h('div', { class: 'buttons' }, ...buttons),
     ),
+    part('Availability', ...availabilityView(group, details, period)),
+    part('Outages', outagesView(group, details)),
     part(
       'Measured times',
-      ...failoverView(timelines.data.filter(isOwn), epoch),
+      ...outageChartsView(group, details, chart),
       status.failoverEstimate
         ? h('p', {}, quiet(`Estimate: ${estimateText(status.failoverEstimate, status.mirrors)}.`))
         : '',
     ),
-    part('Log', historyView(history.data.filter(isOwn), group)),
+    part('Log', historyView(history, group)),
   );
 }

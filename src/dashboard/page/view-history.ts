@@ -1,11 +1,20 @@
 /** The history, newest entry first, in the same words as on the command line. */
-import type { HistoryEntry } from '../../cluster/state.ts';
 import { entryText, localTime } from '../../operator/explain/entry.ts';
 import { type Child, h, quiet } from './dom.ts';
+import type { Facts } from './facts.ts';
 
-/** `group` is null for the whole cluster. The chart shows the phases, and "Why" shows the evidence. */
-export function historyView(history: readonly HistoryEntry[], group: string | null): Child {
-  const items = history.toReversed().map((entry) => {
+/** Empty while the history has all of its entries. */
+export function droppedText({ droppedBeforeMs }: Facts['history']): string {
+  if (droppedBeforeMs === undefined) return '';
+  return `The history has dropped its entries before ${localTime(droppedBeforeMs)}.`;
+}
+
+/** `group` may name a volume, and is null for the whole cluster. The chart shows the phases, and "Why" shows the evidence. */
+export function historyView(history: Facts['history'], group: string | null): Child {
+  const own = history.data.filter(
+    (entry) => group === null || (entry.volume ?? entry.group) === group,
+  );
+  const items = own.toReversed().map((entry) => {
     const { index, atMs } = entry;
     const when = h(
       'time',
@@ -13,7 +22,7 @@ export function historyView(history: readonly HistoryEntry[], group: string | nu
       atMs === undefined ? `#${index}` : localTime(atMs),
     );
     const name = entry.volume ?? entry.group;
-    const subject = name === group ? '' : h('b', {}, `${name}: `);
+    const subject = name === group || name === null ? '' : h('b', {}, `${name}: `);
     return h(
       'li',
       {},
@@ -21,13 +30,18 @@ export function historyView(history: readonly HistoryEntry[], group: string | nu
       h('span', {}, subject, entryText({ ...entry, timings: [], evidence: null })),
     );
   });
+  const dropped = droppedText(history);
   const label = `History of ${group ?? 'the cluster'}`;
-  return h('ol', { class: 'history', tabindex: '0', 'aria-label': label }, ...items);
+  return h(
+    'ol',
+    { class: 'history', tabindex: '0', 'aria-label': label },
+    ...items,
+    dropped && h('li', { class: 'quiet' }, h('span', {}), dropped),
+  );
 }
 
-/** The history forgets, so the page leaves the view over weeks to Grafana. */
 export function grafanaView(href: string | null): Child {
-  const text = 'Owners and outages over months';
+  const text = 'Graphs of the metrics';
   if (href === null)
     return quiet(`${text}: import Holdfast's grafana-dashboard.json into Grafana.`);
   return h('a', { href, target: '_blank', rel: 'noreferrer' }, `${text}, in Grafana`);

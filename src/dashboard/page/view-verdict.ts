@@ -1,14 +1,19 @@
 /** The first three answers: is everything served, are there alerts, and what happened last. */
 import type { HistoryEntry } from '../../cluster/state.ts';
-import { durationText } from '../../lib/duration.ts';
 import { isGiveBack } from '../../lib/give-back.ts';
 import type { Alert } from '../../operator/api/operator.ts';
 import { entryText, localTime } from '../../operator/explain/entry.ts';
-import { outageSentence } from '../../operator/explain/periods.ts';
+import {
+  causesText,
+  isFirstStart,
+  outageName,
+  outagePhrase,
+} from '../../operator/explain/outage.ts';
 import { problemText, servesClients } from '../../operator/explain/problem-line.ts';
 import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
 import type { Facts } from './facts.ts';
 import { ALL, may } from './roles.ts';
+import { droppedText } from './view-history.ts';
 import { headingText, isPlannedInterruption, plannedOnly, unknownNamesText } from './words.ts';
 
 export type Headline = Readonly<{ tone: Tone; title: string; text: string }>;
@@ -95,24 +100,19 @@ const MINOR: readonly HistoryEntry['event'][] = [
   'volume-started',
 ];
 
-export function lastView({ history, timelines }: Facts): readonly Child[] {
+export function lastView({ history }: Facts): readonly Child[] {
   const entry = history.data.findLast(({ event }) => !MINOR.includes(event));
-  if (entry === undefined) return [h('p', {}, 'Nothing has happened yet.')];
-  const { event, atMs } = entry;
+  if (entry === undefined) return [h('p', {}, droppedText(history) || 'Nothing has happened yet.')];
+  const { event, atMs, outage } = entry;
   const group = entry.volume ?? entry.group;
   const when = atMs === undefined ? `#${entry.index}` : localTime(atMs);
-  const timeline = timelines.data.find(({ epoch }) => epoch === entry.epoch);
-  if (timeline === undefined || (event !== 'serving' && event !== 'assigned')) {
-    // The alert and "Why" have the words of a program that has failed.
-    const isFailure = (event === 'takeover-failed' && !isGiveBack(entry)) || event === 'repair';
-    const text = entryText(isFailure ? { ...entry, detail: '' } : entry);
-    return [h('p', {}, `${group === null ? '' : `${group}: `}${text}`), quiet(when)];
+  const line = (text: string) => h('p', {}, `${group === null ? '' : `${group}: `}${text}`);
+  if (outage !== undefined) {
+    const details = isFirstStart(outage) ? '' : ` · ${outagePhrase(outage)}: ${causesText(outage)}`;
+    return [line(outageName(outage)), quiet(`${when}${details}`)];
   }
-  const { from, to, reason, totalMs } = timeline;
-  if (event === 'assigned') return [h('p', {}, `${to} began to take ${group} over.`), quiet(when)];
-  const moved = `${reason === 'failover' ? 'failed over' : 'moved'} from ${from} to ${to}`;
-  const started = `${reason === 'restart' ? 'restarted' : 'started'} on ${to}`;
-  const sentence = `${group} ${from === null || from === to ? started : moved}.`;
-  const length = outageSentence(timeline) || `the takeover took ${durationText(totalMs)}`;
-  return [h('p', {}, sentence), quiet(`${when} · ${length}`)];
+  if (event === 'assigned') return [line(`${entry.node} began to start it`), quiet(when)];
+  // The alert and "Why" have the words of a program that has failed.
+  const isFailure = (event === 'takeover-failed' && !isGiveBack(entry)) || event === 'repair';
+  return [line(entryText(isFailure ? { ...entry, detail: '' } : entry)), quiet(when)];
 }

@@ -1,18 +1,20 @@
 /** One line for each volume. An open volume also shows its nodes, the times of its recoveries, and its log. */
 import type { MountStatus, VolumeStatus } from '../../operator/api/operator.ts';
+import { timelineChart } from '../../operator/explain/chart/timeline-chart.ts';
 import { mountedOn } from '../../operator/explain/entry.ts';
 import { buttonsFor, type Child, h, mark, quiet, type Tone } from './dom.ts';
 import type { Facts } from './facts.ts';
 import { refusalOfOrders } from './offers.ts';
+import type { Opened, Records } from './records.ts';
 import { ALL, may } from './roles.ts';
-import { failoverView } from './view-failover.ts';
+import { chartsView } from './view-chart.ts';
 import { foldedLine, part } from './view-groups.ts';
 import { historyView } from './view-history.ts';
 
-export function volumesView(facts: Facts, opened: ReadonlyMap<string, string>): readonly Child[] {
+export function volumesView(facts: Facts, records: Records, opened: Opened): readonly Child[] {
   return (facts.status.data.volumes ?? []).map((status) => {
     const { volume, served, mode, why } = status;
-    const generation = opened.get(volume);
+    const chart = opened.get(volume)?.chart;
     const button = buttonsFor('volume', volume);
     const refusal = refusalOfOrders(facts.status.data);
     const toggle =
@@ -26,7 +28,10 @@ export function volumesView(facts: Facts, opened: ReadonlyMap<string, string>): 
       note: why,
       place: status.directory,
       buttons: [button('why', 'Why'), may(facts.user, 'move', ALL) ? toggle : ''],
-      inside: generation === undefined ? null : insideView(facts, status, generation),
+      inside:
+        chart === undefined
+          ? null
+          : insideView(facts, status, recoveriesView(volume, records, chart)),
     });
   });
 }
@@ -37,7 +42,19 @@ export function toneOf({ state, wanted, code }: MountStatus): Tone {
   return wanted ? 'bad' : 'off';
 }
 
-function insideView({ history, timelines }: Facts, status: VolumeStatus, shown: string): Child {
+function recoveriesView(volume: string, records: Records, chosen: string): readonly Child[] {
+  const held = records.recoveries(volume);
+  if (held.kind === 'missing') return [quiet(held.why)];
+  if (held.data.length === 0) return [h('p', {}, 'The history has no expulsion from this volume.')];
+  const charted = held.data.map((timeline) => ({
+    key: String(timeline.generation),
+    label: `recovery without ${timeline.from}, generation ${timeline.generation}`,
+    chart: () => timelineChart(timeline),
+  }));
+  return chartsView(volume, charted, chosen);
+}
+
+function insideView({ history }: Facts, status: VolumeStatus, times: readonly Child[]): Child {
   const { volume, generation, interconnect } = status;
   const nodes = status.nodes.map((node) =>
     h(
@@ -47,7 +64,6 @@ function insideView({ history, timelines }: Facts, status: VolumeStatus, shown: 
       mark(toneOf(node), [node.state, node.code].filter(Boolean).join(', ')),
     ),
   );
-  const recoveries = timelines.data.filter(({ group }) => group === volume);
   return h(
     'div',
     { class: 'inside' },
@@ -56,18 +72,7 @@ function insideView({ history, timelines }: Facts, status: VolumeStatus, shown: 
       h('ul', { class: 'resources' }, ...nodes),
       h('p', {}, quiet(`Generation ${generation}. The locks use ${interconnect}.`)),
     ),
-    part(
-      'Measured times',
-      ...(recoveries.length > 0
-        ? failoverView(recoveries, shown)
-        : [h('p', {}, 'The history has no expulsion from this volume.')]),
-    ),
-    part(
-      'Log',
-      historyView(
-        history.data.filter((entry) => entry.volume === volume),
-        volume,
-      ),
-    ),
+    part('Measured times', ...times),
+    part('Log', historyView(history, volume)),
   );
 }

@@ -92,7 +92,7 @@ describe('the dashboard', () => {
       Array(3).fill('started'),
     );
     expect(await text('.inside .history')).toContain('served by');
-    expect(await page.locator('.chart .bar').count()).toBeGreaterThan(0);
+    await page.locator('.chart .bar').first().waitFor();
     for (const width of Object.values(WIDTHS)) expect(await misfitsOf(page, width)).toEqual([]);
   });
 
@@ -137,12 +137,12 @@ describe('the dashboard', () => {
     await page.locator(`th[data-node=${owner}]`).getByText('dead').waitFor();
     const next = await cluster.served({ not: owner, after: epoch });
     await page.locator('.line', { hasText: `served by ${next.node}` }).waitFor();
-    await page.locator('#last', { hasText: `failed over from ${owner} to ${next.node}` }).waitFor();
+    await page.locator('#last', { hasText: `failover from ${owner} to ${next.node}` }).waitFor();
     expect(await text('#dangers')).toContain(`${owner} is dead`);
-    expect(await text('.inside option:checked')).toBe(
-      `failover from ${owner} to ${next.node}, epoch ${next.epoch}`,
+    expect(await text('.inside option:checked')).toContain(
+      `failover from ${owner} to ${next.node}`,
     );
-    await page.locator('.chart th', { hasText: /^serve$/ }).waitFor();
+    await page.locator('.chart th', { hasText: /^server serve$/ }).waitFor();
     await page.locator('.inside li', { hasText: 'failover' }).first().waitFor();
     await page.getByRole('heading', { name: `Needs attention: ${owner}` }).waitFor();
     await page.locator('.line', { hasText: /since \w+ +\d+ \d\d:/ }).waitFor();

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { GroupStatus } from '../../../src/operator/api/operator.ts';
 import { aDashboard, PASSWORD } from '../../dashboard/a-dashboard.ts';
 import { QUORATE } from '../../operator/server/fake-daemon.ts';
+import { OUTAGE, REPORT } from '../../operator/server/fake-history.ts';
 import { until } from '../../tools/until.ts';
 import { LIMIT_MS } from '../support/workspace.ts';
 import { launch, signIn } from './browser.ts';
@@ -11,33 +12,33 @@ import { launch, signIn } from './browser.ts';
 vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: LIMIT_MS });
 
 const ledger = QUORATE.groups[0] as GroupStatus;
-const HEALTHY = Array.from({ length: 60 }, (_, at) => ({ ...ledger, group: `g${at}` }));
+const HEALTHY = Array.from({ length: 1_000 }, (_, at) => ({ ...ledger, group: `g${at}` }));
 
 describe('an open dashboard', () => {
   let the: Awaited<ReturnType<typeof aDashboard>>;
   let browser: Browser;
   let page: Page;
   let clock: NodeJS.Timeout;
-  let owner = 'node2';
+  let [owner, epoch] = ['node2', ledger.epoch];
   const paths: string[] = [];
 
   beforeAll(async () => {
     [the, browser] = await Promise.all([aDashboard(), launch()]);
-    const history = await the.daemon.history({ limit: 1 });
-    const data = history.data.map((entry) => ({
-      ...entry,
-      group: null,
-      atMs: Date.now() - 125_000,
-    }));
-    vi.spyOn(the.daemon, 'history').mockResolvedValue({ ...history, data });
     const downMs = Date.now() - 3_000;
+    vi.spyOn(the.daemon, 'outages').mockImplementation(async ({ group = '' }) => {
+      const [untilMs, sinceMs] = [Date.now(), downMs - 125_000];
+      const open = { ...OUTAGE, startMs: downMs, endMs: null, to: null, knownMs: untilMs - downMs };
+      const report = { ...REPORT, group, sinceMs, untilMs, owner, outages: [] };
+      const data = [group === 'down' ? { ...report, owner: null, outages: [open] } : report];
+      return { ...(await the.daemon.status({ current: false })), data };
+    });
     const age = (): void => {
       const down = { ...ledger, group: 'down', served: false, unservedMs: Date.now() - downMs };
-      const groups = [{ ...ledger, owner }, ...HEALTHY, down];
+      const groups = [{ ...ledger, owner, epoch }, down, ...HEALTHY];
       the.daemon.clusterStatus = { ...QUORATE, groups };
     };
     age();
-    clock = setInterval(age, 50);
+    clock = setInterval(age, 200);
     page = await browser.newPage({ ignoreHTTPSErrors: true });
     page.setDefaultTimeout(LIMIT_MS);
     page.on('request', (request) => paths.push(new URL(request.url()).pathname));
@@ -61,27 +62,47 @@ describe('an open dashboard', () => {
     return new Set(paths);
   }
 
-  test('loads no status while only time passes, and counts an outage on, also out of sight', async () => {
-    const note = () => page.locator('[data-owners-of=down] .outages').textContent();
-    await askedIn(2);
-    const before = await note();
-    expect(before).toMatch(/so far/);
-    expect(await askedIn(3)).toEqual(new Set(['/v1/status/digest', '/v1/latency']));
-    expect(await note()).not.toBe(before);
+  const recordsIn = (asked: Iterable<string>) =>
+    [...asked].filter((path) => path.includes('/outages/'));
+
+  test('loads only a few of a thousand records', async () => {
+    await page.locator('[data-owners-of=g0] .owned').waitFor();
+    expect(new Set(recordsIn(paths)).size).toBe(20);
   });
 
-  test('moves a bar that comes into sight', async () => {
+  test('loads no status while only time passes, and counts an outage on', async () => {
+    const note = page.locator('[data-owners-of=down] .outages');
+    await note.scrollIntoViewIfNeeded();
+    await askedIn(3);
+    const before = await note.textContent();
+    expect(before).toMatch(/so far/);
+    // An open outage is asked for again now and then, because it may have become a failure.
+    const asked = new Set([...(await askedIn(3)), '/v1/groups/down/outages/recent']);
+    expect(asked).toEqual(
+      new Set(['/v1/status/digest', '/v1/latency', '/v1/groups/down/outages/recent']),
+    );
+    expect(await note.textContent()).not.toBe(before);
+  });
+
+  test('loads and moves a bar that comes into sight', async () => {
     const bar = (group: string) => page.locator(`[data-owners-of=${group}] .owned`);
     const widthOf = (group: string) => bar(group).getAttribute('style');
-    const before = await widthOf('g59');
-    await bar('g59').scrollIntoViewIfNeeded();
-    await expect.poll(() => widthOf('g59'), { timeout: LIMIT_MS }).not.toBe(before);
-    expect(await widthOf('g0')).toBe(before);
+    expect(await bar('g999').count()).toBe(0);
+    await page.locator('[data-owners-of=g999]').scrollIntoViewIfNeeded();
+    const before = await widthOf('g999');
+    const outOfSight = await widthOf('g0');
+    await expect.poll(() => widthOf('g999'), { timeout: LIMIT_MS }).not.toBe(before);
+    expect(await widthOf('g0')).toBe(outOfSight);
   });
 
-  test('shows a change that no event announces', async () => {
-    owner = 'node3';
+  test('shows a change that no event announces, and loads only the record of that group', async () => {
+    await askedIn(2);
+    paths.length = 0;
+    [owner, epoch] = ['node3', epoch + 1];
     await page.locator('.group[data-group=ledger]').getByText('served by node3').waitFor();
+    expect(recordsIn(new Set(paths)).filter((path) => !path.includes('/down/'))).toEqual([
+      '/v1/groups/ledger/outages/recent',
+    ]);
   });
 
   test('follows a change of the roles', async () => {

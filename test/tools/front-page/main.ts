@@ -69,7 +69,7 @@ async function screenshots({ all }: NativeStage): Promise<Record<string, Buffer>
     });
     await page.getByLabel('Colours').selectOption('dark');
     await page.getByRole('button', { name: all.groupName, exact: true }).click();
-    await page.locator('.chart th', { hasText: /^serve$/ }).waitFor();
+    await page.locator('.chart th', { hasText: /serve$/ }).waitFor();
     await page.locator('.inside li').first().waitFor();
     const whole = await page.screenshot({ fullPage: true });
     return { 'dashboard.png': top, 'dashboard-group.png': whole };

@@ -104,8 +104,8 @@ test('the first screen of the dashboard follows a failover and a switchover', as
   await typeSuggested('revive-node');
   await page.getByRole('heading', { name: 'Everything is served' }).waitFor();
   await typeSuggested('holdfast move');
-  await row.getByText(/^switchover from node\d to node\d: \d/).waitFor();
-  expect(await row.locator('.outage.off').count()).toBe(1);
+  await row.getByText(/^move from node\d to node\d: \d/).waitFor();
+  expect(await row.locator('.outage.planned').count()).toBe(1);
   const box = await row.boundingBox();
   expect((box?.y ?? Infinity) + (box?.height ?? 0)).toBeLessThan(740);
   expect(await violationsOf(page)).toEqual([]);
