@@ -364,6 +364,8 @@ export const commandSchema = z.discriminatedUnion('kind', [
   }),
   // The leader did not know when this epoch last served, but this node does. Only the history keeps it.
   kind('last-served', { group: name, epoch, node: name, unservedMs: finite }),
+  // The leader has seen all groups but these served within the last `agoMs`. Only the records of outages keep it.
+  kind('still-served', { agoMs: finite, except: list(name) }),
   kind('takeover-failed', { ...guard, node: name, code: name, detail: text, unservedMs }),
   // The owner is gone, and the leader has seen the last lease of every unfinished epoch run out.
   kind('expired', { ...guard, detail: text, unservedMs }),

@@ -78,6 +78,7 @@ export const RECORD_LEVEL = 4;
 
 const SINCE_LEVEL: Partial<Record<Command['kind'], number>> = {
   'pin-image': CONTAINER_LEVEL,
+  'still-served': RECORD_LEVEL,
 };
 
 /** The level that a release must know to apply the command. */

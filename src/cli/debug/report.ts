@@ -48,7 +48,7 @@ const COMMANDS = {
 const VOLUME_LOG = [...JOURNAL, '--grep=dlm|gfs2', '_TRANSPORT=kernel'];
 
 /** These parts may quote a parameter. */
-const QUOTING = ['journal.txt', 'log.txt', 'status.json', 'history.json'];
+const QUOTING = ['journal.txt', 'log.txt', 'status.json', 'history.json', 'outages.json'];
 
 type ReportOptions = { readonly config: string; readonly node?: string };
 
@@ -104,6 +104,7 @@ async function collect({ client }: CommandContext, folder: string, options: Repo
     'status.json': () => client.call('status', {}),
     'state.json': () => client.call('snapshot', {}),
     'history.json': () => client.call('history', { limit: HISTORY_LIMIT }),
+    'outages.json': () => client.call('outages', { limit: 10 }),
   };
   for (const [name, ask] of Object.entries(questions)) {
     const answer = await attempt(name, ask);
@@ -148,7 +149,9 @@ async function collect({ client }: CommandContext, folder: string, options: Repo
 async function readLog({ dataDirectory, clusterId, node }: NodeConfig, directory: string) {
   const { survey } = await import('../../daemon/raft/io/recovery.ts');
   await cp(join(dataDirectory, 'log'), directory, { recursive: true, dereference: true });
-  return await survey({ directory, clusterId, node });
+  const { state, ...log } = await survey({ directory, clusterId, node });
+  // The outages are packed, and their messages would escape the search for secrets.
+  return { ...log, state: { ...state, outages: undefined } };
 }
 
 async function outputOf(argv: readonly string[]): Promise<string> {

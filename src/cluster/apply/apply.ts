@@ -14,7 +14,7 @@ import type { Command, CommandEnvelope } from '../command.ts';
 import { lastServed, repair, report, resumed, withLine } from '../history.ts';
 import { inheritInitiators, setInitiators } from '../initiators.ts';
 import { isTooNew, levelNeeded } from '../level.ts';
-import { withOutagesRecorded } from '../outages/records.ts';
+import { withOutagesRecorded, withServiceConfirmed } from '../outages/records.ts';
 import { extensionOf, groupOf, memberOf } from '../queries.ts';
 import { withRepairCounted } from '../repairs.ts';
 import { type ClusterState, HISTORY_LIMIT, type MemberState } from '../state.ts';
@@ -34,6 +34,7 @@ import * as policy from './policy.ts';
 import { booted, reboot } from './reboot.ts';
 import {
   type ApplyResult,
+  accept,
   type GroupRule,
   type Refused,
   type Rule,
@@ -62,6 +63,8 @@ export function applyEntry(
   const result = rule(before, command);
   if (!result.ok) return { state: before, outcome: result };
   const { state, line, ...outcome } = result;
+  if (command.kind === 'still-served')
+    return { state: withServiceConfirmed(state, command, atMs), outcome };
   if (line === null || ('by' in command && isEqual(before, state))) return { state, outcome };
   const dated = 'unservedMs' in command ? { ...line, unservedMs: command.unservedMs } : line;
   const counted = withRepairCounted({ before, after: state }, command, atMs);
@@ -89,6 +92,7 @@ const RULES: { readonly [K in OtherKind]: Rule<K> } = {
   'set-level': policy.setLevel,
   'forget-failures': policy.forgetFailures,
   returned: settings.returned,
+  'still-served': (state) => accept(state),
   'set-timeouts': settings.setTimeouts,
   'advance-timeouts': settings.advanceTimeouts,
   'set-interconnect': settings.setInterconnect,

@@ -3,7 +3,7 @@
  *
  * An outage counts from the last moment at which the group is known to have served. The entry that ends a service says
  * when that was (`unservedMs`). If its proposer did not know, another node may add it (`last-served`). If none does, the
- * outage began at an *unknown* time between the group's last start and that entry.
+ * outage began at an *unknown* time between the leader's last `still-served` and that entry.
  */
 import { showsDeath } from '../../lib/evidence.ts';
 import type { Millis } from '../../lib/ids.ts';
@@ -103,10 +103,18 @@ function interrupted(record: OutageRecord, entry: Happening): DownRecord {
   const unservedMs = entry.unservedMs ?? (entry.unservedMs === null ? null : undatedMs(entry));
   const outage =
     unservedMs === null
-      ? withStart(begun, earliestMs || atMs, atMs)
+      ? withStart(begun, lastServedMs(present, atMs), atMs)
       : withStart(begun, Math.max(earliestMs, Math.round(atMs - unservedMs)));
   const isOrdered = isPlannedCause(cause) && event !== 'assigned';
   return { ...record, present: { kind: 'down', outage, earliestMs, isOrdered } };
+}
+
+/** The last moment before `atMs` at which the log knows the group to have served. */
+export function lastServedMs(
+  { sinceMs, confirmedMs = 0 }: Extract<Present, { kind: 'served' }>,
+  atMs: number,
+): number {
+  return Math.min(atMs, Math.max(sinceMs, confirmedMs));
 }
 
 /**
@@ -132,8 +140,8 @@ function redated({ outage, earliestMs }: Down, entry: Happening): OpenOutage {
 }
 
 /** Ends the doubt about an outage's beginning. */
-function withKnownStart<O extends OpenOutage>(outage: O, lastServedMs: number): O {
-  const startMs = Math.min(Math.max(outage.startMs, lastServedMs), outage.knownFromMs);
+function withKnownStart<O extends OpenOutage>(outage: O, servedMs: number): O {
+  const startMs = Math.min(Math.max(outage.startMs, servedMs), outage.knownFromMs);
   return { ...outage, ...withStart(outage, startMs) };
 }
 
@@ -249,13 +257,10 @@ function resumed(record: OutageRecord, entry: Happening): OutageRecord {
 /** Another node knows when an epoch last served. */
 function datedLate(record: OutageRecord, { atMs, epoch, unservedMs }: Happening): OutageRecord {
   if (typeof unservedMs !== 'number') return record;
-  const lastServedMs = Math.round(atMs - unservedMs);
+  const servedMs = Math.round(atMs - unservedMs);
   const { present } = record;
   if (present.kind === 'down' && present.outage.knownFromMs > present.outage.startMs)
-    return changed(
-      { ...record, present },
-      { outage: withKnownStart(present.outage, lastServedMs) },
-    );
+    return changed({ ...record, present }, { outage: withKnownStart(present.outage, servedMs) });
   const isAfter = (outage: OpenOutage) => outage.epoch > epoch && outage.takeovers > 0;
-  return withAmended(record, isAfter, (outage) => withKnownStart(outage, lastServedMs));
+  return withAmended(record, isAfter, (outage) => withKnownStart(outage, servedMs));
 }

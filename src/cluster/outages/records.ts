@@ -78,6 +78,20 @@ export function withDecisionRecorded(
   return withRecord(state, group, record && decided(record, { epoch, timings }));
 }
 
+export function withServiceConfirmed(
+  state: ClusterState,
+  { agoMs, except }: CommandOf<'still-served'>,
+  atMs: number | undefined,
+): ClusterState {
+  if (atMs === undefined) return state;
+  const unseen = new Set(except);
+  return withAll(state, ({ definition: { group } }) => {
+    const record = recordOf(state, group);
+    if (record?.present.kind !== 'served' || unseen.has(group)) return record;
+    return { ...record, present: { ...record.present, confirmedMs: Math.round(atMs - agoMs) } };
+  });
+}
+
 function withRecord(state: ClusterState, name: string, record: OutageRecord | null): ClusterState {
   if (record === null || record === recordOf(state, name)) return state;
   return { ...state, outages: withEntry(state.outages ?? {}, name, record) };

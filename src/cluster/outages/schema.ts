@@ -95,6 +95,8 @@ const presentSchema = z.discriminatedUnion('kind', [
     owner: name,
     epoch,
     sinceMs: finite,
+    /** The leader last confirmed it at this time. An outage whose start no node knows has begun later. */
+    confirmedMs: finite.optional(),
     /** The service is older than the record. */
     isOlder: z.literal(true).optional(),
     /** The operator whose new mode will end the service. The planner's release names only the mode. */

@@ -34,6 +34,7 @@ const NEVER_FORWARDED: readonly Command['kind'][] = [
   'start-generation',
   'advance-timeouts',
   'returned',
+  'still-served',
   'recover',
 ];
 

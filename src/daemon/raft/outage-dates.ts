@@ -80,3 +80,21 @@ export function lateDateFor(
   if (unservedMs === null) return null;
   return { kind: 'last-served', group, epoch, node: config.node, unservedMs };
 }
+
+/** The daemons know the last service only in memory. After a power failure of all nodes, this much time is unknown. */
+export const CONFIRM_EVERY_MS: Millis = 300_000;
+
+/** The leader's word that the groups still serve. Null: no record would change. */
+export function confirmation(
+  { config, replica: { state }, detection }: Context<'config' | 'replica' | 'detection'>,
+  now: Millis,
+): Command | null {
+  const agoMs = config.timeouts.silenceMs;
+  const served = Object.entries(state.outages ?? {}).flatMap(([group, { present }]) =>
+    present.kind === 'served' ? { group, epoch: present.epoch } : [],
+  );
+  const except = served
+    .filter(({ group, epoch }) => (detection.unservedMs(group, epoch, now) ?? Infinity) > agoMs)
+    .map(({ group }) => group);
+  return except.length === served.length ? null : { kind: 'still-served', agoMs, except };
+}

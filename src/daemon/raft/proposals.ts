@@ -16,7 +16,8 @@
  * Below the minimum feature level, only the command that raises it leaves. The others wait.
  *
  * A commit through the witness keeps the other server from taking over, and a mere line of history is not worth that.
- * So while that server is away, a `resumed` waits, unless another entry has been committed without it.
+ * So while that server is away, a `resumed` waits and the leader confirms no service, unless another entry has been
+ * committed without that server.
  *
  * Reference: Raft thesis §6.3.
  */
@@ -32,7 +33,14 @@ import { Part } from '../context.ts';
 import { type Asker, type Effect, log, report } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 import { FINAL_OBJECTIONS, type Objection, objectionTo } from '../planner/objections.ts';
-import { aged, dated, forAllMembers, lateDateFor } from './outage-dates.ts';
+import {
+  aged,
+  CONFIRM_EVERY_MS,
+  confirmation,
+  dated,
+  forAllMembers,
+  lateDateFor,
+} from './outage-dates.ts';
 
 export type ProposalsEvent =
   | OfKind<NodeEvent, 'propose' | 'propose-refused' | 'turn-ended'>
@@ -74,6 +82,8 @@ export class Proposals extends Part<
   private deferred: Submitted[] = [];
   /** The commit index when the other server was last there. */
   private sharedIndex = 0;
+  /** When this node, if it leads, next confirms that the groups serve. */
+  private confirmAtMs: Millis | null = null;
   /** Commands of other nodes that arrived in this turn. */
   private readonly forwarded: CommandEnvelope[] = [];
   /** Requests that this node appended in its current term, until they are applied. */
@@ -101,7 +111,7 @@ export class Proposals extends Part<
         return [];
       }
       case 'turn-ended':
-        this.submitDeferred();
+        if (this.mayCommitForPeople()) this.submitForPeople(now);
         if (this.idle && this.forwarded.length === 0) return [];
         this.offered.clear();
         for (const proposal of this.backlog.splice(0, MAX_PENDING - this.pending.size))
@@ -176,11 +186,23 @@ export class Proposals extends Part<
     for (const pending of this.pending.values()) pending.nextTryMs = 0;
   }
 
-  private submitDeferred(): void {
+  private mayCommitForPeople(): boolean {
     const { commitIndex } = this.node.raft;
-    if (!this.reliesOnWitness) this.sharedIndex = commitIndex;
-    else if (commitIndex <= this.sharedIndex) return;
+    if (this.reliesOnWitness) return commitIndex > this.sharedIndex;
+    this.sharedIndex = commitIndex;
+    return true;
+  }
+
+  private submitForPeople(now: Millis): void {
     this.backlog.push(...this.deferred.splice(0));
+    const { config, raft } = this.node;
+    this.confirmAtMs ??= now + CONFIRM_EVERY_MS;
+    if (raft.leader !== config.node || now < this.confirmAtMs) return;
+    this.confirmAtMs = now + CONFIRM_EVERY_MS;
+    const command = confirmation(this.node, now);
+    // It is true only now, so it is tried once, and ends with the term.
+    const asker = { kind: 'planner', key: 'still-served', term: raft.term } as const;
+    if (command !== null) this.submit({ command, asker, submittedMs: now, deadlineMs: now + 1 });
   }
 
   private submit(submitted: Submitted): Effect[] {

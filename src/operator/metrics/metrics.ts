@@ -217,9 +217,12 @@ function showOutages(registry: Registry, { groups }: ClusterStatus, totalsOf?: T
       registers: [registry],
     });
   const count = counter('outages_total', 'The outages of the group that have ended');
-  const seconds = counter('outage_seconds_total', 'Their length, without the unknown time');
+  const seconds = counter(
+    'outage_seconds_total',
+    'The length of the outages that have ended, without unknown time',
+  );
   const unknownHelp =
-    'The time in those outages in which no node knows whether the group was served';
+    'The time in ended outages in which no node knows whether the group was served';
   const unknown = gaugesOf(registry)('outage_unknown_seconds', unknownHelp, 'group');
   for (const { group } of groups) {
     const { planned, unplanned, plannedMs, unplannedMs, unknownMs } = totalsOf?.(group) ?? NO_SUMS;

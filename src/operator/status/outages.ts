@@ -1,6 +1,6 @@
 /** Reads a group's record of outages for the operators, and adds what the log cannot know yet. */
 import { beginOutage, stageOf, withStart } from '../../cluster/outages/course.ts';
-import { blocked, firstStart } from '../../cluster/outages/follow.ts';
+import { blocked, firstStart, lastServedMs } from '../../cluster/outages/follow.ts';
 import { unpack } from '../../cluster/outages/packing.ts';
 import { recordOf } from '../../cluster/outages/records.ts';
 import type { Cause, EndedOutage, OpenOutage, OutageRecord } from '../../cluster/outages/schema.ts';
@@ -136,7 +136,11 @@ function withPresent(record: OutageRecord | null, seen: Seen): OutageRecord | nu
     return isRefused ? blocked({ ...record, present }, waitedMs, 0) : record;
   if (servesClients(group)) return record;
   const { owner: from, epoch, sinceMs } = present;
-  const startMs = Math.round(Math.max(sinceMs, nowMs - (group.unservedMs ?? Infinity)));
+  const startMs = Math.round(
+    typeof group.unservedMs === 'number'
+      ? Math.max(sinceMs, nowMs - group.unservedMs)
+      : lastServedMs(present, nowMs),
+  );
   const isKnown = isQuorate && typeof group.unservedMs === 'number';
   const begun = beginOutage({ atMs: startMs, from, epoch, cause: presentCause(seen, from) });
   const outage: OpenOutage = withStart(

@@ -233,6 +233,21 @@ describe('what only the newer reports say', () => {
     expect(causesText(cluster.newest())).toBe('n1 had to wait for its storage');
   });
 
+  it.each([
+    [[], '3000?5000- failed on n1'],
+    [['web'], '1000?5000- failed on n1'],
+  ])(
+    'an unknown start lies after the last confirmation, unless that excepts %j',
+    (except, expected) => {
+      const cluster = DatedCluster.serving().at(4_000, {
+        kind: 'still-served',
+        agoMs: 1_000,
+        except,
+      });
+      expect(cluster.failOver(5_000, 'n2', null).outages()).toEqual([expected]);
+    },
+  );
+
   it('thousands of failed takeovers keep an outage small, and its parts add up', () => {
     const cluster = DatedCluster.serving().fail(2_000, { unservedMs: 0 });
     const steps = [

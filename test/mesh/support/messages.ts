@@ -147,6 +147,7 @@ export function everyCommand(): readonly Command[] {
       isPlanned: false,
     },
     { kind: 'last-served', group: 'db', epoch: 1, node: 'c', unservedMs: 9 },
+    { kind: 'still-served', agoMs: 4_200, except: ['db'] },
     { ...guard, kind: 'takeover-failed', node: 'b', code: 'NO_JOURNAL', detail: '' },
     { kind: 'set-mode', subject: { kind: 'cluster' }, mode: 'maintenance', by: 'operator' },
     {

@@ -101,6 +101,7 @@ const COMMAND_KINDS: Readonly<Record<Command['kind'], true>> = {
   repair: true,
   resumed: true,
   'last-served': true,
+  'still-served': true,
   'takeover-failed': true,
   'set-mode': true,
   'set-level': true,

@@ -232,6 +232,7 @@ export const WORST_CASES: Cases = {
   'last-served': [
     [upgraded, { group: guard.group, epoch: guard.expectedEpoch, node: owner.node, unservedMs: 1 }],
   ],
+  'still-served': [[upgraded, { agoMs: 1, except: names }]],
   'takeover-failed': [[busy, { ...owner, code: 'X', detail: '' }]],
   expired: [[busy, { ...guard, detail: '' }]],
   'set-mode': [[busy, { subject: { kind: 'node', node: 'n1' }, mode: 'online', by }]],
