@@ -31,7 +31,7 @@ export async function history(
       throw usage('only groups have a record of outages; leave --volume out');
     const answer = await context.client.call('outages', question);
     return printAnswer(context, answer, (terminal, reports) =>
-      renderOutages(terminal, reports, { sinceMs, limit }),
+      renderOutages(terminal, reports, sinceMs),
     );
   }
   const answer = await context.client.call('history', { ...question, volume });

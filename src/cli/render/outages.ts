@@ -16,27 +16,23 @@ import { type Lines, type Terminal, wrapped } from './terminal.ts';
 
 const STYLES = { planned: null, unplanned: 'red', unknown: 'yellow' } as const;
 
-type Asked = Readonly<{ sinceMs: number | undefined; limit: number }>;
-
 export function renderOutages(
   terminal: Terminal,
   reports: readonly OutageReport[],
-  { sinceMs, limit }: Asked,
+  sinceMs: number | undefined,
 ): Lines {
   if (reports.length === 0) return ['there are no groups'];
   const all = reports
     .flatMap(({ group, outages }) => outages.map((outage) => ({ group, outage })))
     .sort((a, b) => a.outage.startMs - b.outage.startMs);
-  const rows = all
-    .slice(-limit)
-    .map(({ group, outage }): readonly Cell[] => [
-      localTime(outage.startMs),
-      group,
-      `${lengthText(outage)}${outage.endMs === null ? ' so far' : ''}`,
-      { text: kindText(outage), style: STYLES[kindText(outage)] },
-      `${outageName(outage)}: ${causesText(outage)}`,
-    ]);
-  const omitted = reports.reduce((sum, report) => sum + report.omitted, all.length - rows.length);
+  const rows = all.map(({ group, outage }): readonly Cell[] => [
+    localTime(outage.startMs),
+    group,
+    `${lengthText(outage)}${outage.endMs === null ? ' so far' : ''}`,
+    { text: kindText(outage), style: STYLES[kindText(outage)] },
+    `${outageName(outage)}: ${causesText(outage)}`,
+  ]);
+  const omitted = reports.reduce((sum, report) => sum + report.omitted, 0);
   const notes = [
     ...(omitted > 0
       ? [`${omitted} older ones are not listed, but they count below. Raise --limit to see them.`]

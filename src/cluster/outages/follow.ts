@@ -22,7 +22,7 @@ import {
 } from './course.ts';
 import { withAmended, withEnded, withInserted } from './past.ts';
 import type { Account, Cause, OpenOutage, OutageRecord, Present } from './schema.ts';
-import { isPlanned, NO_SUMS } from './sums.ts';
+import { isFirstStart, isPlanned, NO_SUMS } from './sums.ts';
 
 /** A line of the history, with the facts of its command that the line has only as text, or not at all. */
 export type Happening = HistoryEntry &
@@ -204,7 +204,8 @@ function assigned(before: DownRecord, entry: Happening): OutageRecord {
   const hasOwner = !['node', 'operator'].includes(stageOf(before.present.outage) ?? 'node');
   const hasFailed = hasOwner || (evidence !== null && showsDeath(evidence));
   const judged = hasFailed ? troubled(unowned, entry.cause, index) : unowned;
-  const record = blocked(judged, blockedMs, index);
+  // A new group waits until the nodes have checked it, and no client misses it meanwhile.
+  const record = isFirstStart(judged.present.outage) ? judged : blocked(judged, blockedMs, index);
   const { outage } = record.present;
   const next = { ...outage, epoch, reason, takeovers: outage.takeovers + 1 };
   const detection = timings.filter(({ phase }) => phase !== 'decide');

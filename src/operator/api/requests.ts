@@ -83,7 +83,7 @@ export const REQUESTS = {
     untilMs: time,
   }),
   Outages: z.strictObject({
-    limit: newest('outages, for each group,', 50),
+    limit: newest('outages of all groups together,', 50),
     group: name.optional().describe('default: all groups'),
     node: name.optional().describe('list only the outages in which this node had a part'),
     sinceMs: time.describe('in milliseconds since 1970; default: a year before `untilMs`'),

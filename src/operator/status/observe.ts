@@ -9,7 +9,7 @@ import type { Logger, LogLevel } from '../../linux/logger/logger.ts';
 import type { ClusterEvent } from '../api/operator.ts';
 import { entryText, inParentheses, subjectText } from '../explain/entry.ts';
 import { isReplayed, type Metrics } from '../metrics/metrics.ts';
-import { newLine } from './outages.ts';
+import { newLine } from './history-lines.ts';
 
 export function observe(news: News, metrics: Metrics, logger: Logger): void {
   metrics.count(news);

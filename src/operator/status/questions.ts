@@ -8,10 +8,11 @@ import { answer, askNode, type Operation, stateOf, viewOf } from '../context.ts'
 import { mapInSlices } from '../in-slices.ts';
 import { encryptionTrials } from './encryption-trials.ts';
 import { groupStatuses } from './group-status.ts';
+import { withEndedOutage } from './history-lines.ts';
 import { momentOf } from './moment.ts';
 import { newestEntries } from './newest-entries.ts';
 import { notificationTrials } from './notification-trials.ts';
-import { historyLines, outageReport } from './outages.ts';
+import { draftReport, finisherOf } from './outage-report.ts';
 import { labelled, read } from './read.ts';
 import { clusterStatus, memberStatuses, volumesOf } from './status.ts';
 import { groupTimelines, newestTimelines, volumeTimelines } from './timelines.ts';
@@ -52,12 +53,19 @@ export const timelines: Operation<'timelines'> = async ({ runtime }, { group, li
   return { ...envelope, data: newestTimelines(all, limit) };
 };
 
-export const history: Operation<'history'> = async ({ runtime }, request) => ({
-  ...answer(runtime, null),
-  ...newestEntries(historyLines(stateOf(runtime)), request),
-});
+export const history: Operation<'history'> = async ({ runtime }, request) => {
+  const state = stateOf(runtime);
+  const { data, ...gaps } = newestEntries(state.history, request);
+  return {
+    ...answer(
+      runtime,
+      data.map((entry) => withEndedOutage(state, entry)),
+    ),
+    ...gaps,
+  };
+};
 
-export const outages: Operation<'outages'> = async ({ runtime }, { group, ...question }) => {
+export const outages: Operation<'outages'> = async ({ runtime }, { group, limit, ...question }) => {
   const state = stateOf(runtime);
   if (group !== undefined && groupOf(state, group) === null)
     throw new HoldfastError('UNKNOWN_GROUP', { group });
@@ -65,12 +73,15 @@ export const outages: Operation<'outages'> = async ({ runtime }, { group, ...que
   const moment = momentOf(runtime, only);
   const seen = { isQuorate: moment.noQuorum === '', nowMs: Math.round(runtime.world.wallMs()) };
   const envelope = labelled(runtime, null, 'unasked');
-  const data = await mapInSlices(
+  const drafts = await mapInSlices(
     groupStatuses(runtime, moment, only),
-    (status) => outageReport(recordOf(state, status.group), { ...seen, group: status }, question),
+    (status) => draftReport(recordOf(state, status.group), { ...seen, group: status }, question),
     pauseOf(runtime),
   );
-  return { ...envelope, data };
+  return {
+    ...envelope,
+    data: await mapInSlices(drafts, finisherOf(drafts, limit), pauseOf(runtime)),
+  };
 };
 
 const pauseOf =

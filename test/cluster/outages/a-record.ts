@@ -7,7 +7,11 @@ import type { ClusterState } from '../../../src/cluster/state.ts';
 import { assert, assertDefined } from '../../../src/lib/assert.ts';
 import type { GroupStatus, Outage, OutageReport } from '../../../src/operator/api/operator.ts';
 import { outageName } from '../../../src/operator/explain/outage.ts';
-import { type OutageQuestion, outageReport } from '../../../src/operator/status/outages.ts';
+import {
+  draftReport,
+  finisherOf,
+  type OutageQuestion,
+} from '../../../src/operator/status/outage-report.ts';
 import { QUORATE } from '../../operator/server/fake-daemon.ts';
 import { type AssignCommand, assign, founded, group } from '../a-cluster.ts';
 
@@ -99,7 +103,8 @@ export class DatedCluster {
     const usual = assertDefined(QUORATE.groups[0], 'a group');
     const seen = { ...usual, group: 'web', owner, served: phase === 'serving', ...status };
     const record = recordOf(this.state, 'web');
-    return outageReport(record, { group: seen, isQuorate, nowMs }, { limit: 999, ...question });
+    const draft = draftReport(record, { group: seen, isQuorate, nowMs }, question);
+    return finisherOf([draft], 999)(draft);
   }
 
   /** A `?` follows the part of an outage in which the group may have served. */

@@ -225,6 +225,11 @@ describe('what only the newer reports say', () => {
     expect(cluster.outages()).toEqual(expected);
   });
 
+  it('a first start that has waited for the checks of the nodes is no outage', () => {
+    const cluster = new DatedCluster().at(100, { kind: 'set-level', level: RECORD_LEVEL });
+    expect(cluster.assign(20_000, 'n1', { blockedMs: 15_000 }).serve(20_100).outages()).toEqual([]);
+  });
+
   it("the owner's cause replaces that of a leader who has only seen it stall", () => {
     const account = { cause: { kind: 'storage', node: 'n1', detail: '' }, steps: [] } as const;
     const cluster = DatedCluster.serving()

@@ -9,7 +9,7 @@ import { entryText } from '../../../src/operator/explain/entry.ts';
 import { whyGroup } from '../../../src/operator/explain/why.ts';
 import { notificationOf } from '../../../src/operator/notify/notification.ts';
 import { eventsOf } from '../../../src/operator/status/observe.ts';
-import { outageReport } from '../../../src/operator/status/outages.ts';
+import { outagesIn, withParts } from '../../../src/operator/status/outages.ts';
 import { clusterStatus } from '../../../src/operator/status/status.ts';
 import { OK, type ResourceAgent } from '../../../src/resources/agent.ts';
 import { failed } from '../../../src/resources/outcome.ts';
@@ -26,13 +26,8 @@ let events: ClusterEvent[];
 const observer = () => cluster.machine('node3');
 const state = () => observer().driver.replica.state;
 const status = () => clusterStatus(observer().runtime, '1');
-const report = () => {
-  const seen = { isQuorate: true, nowMs: observer().runtime.world.wallMs() };
-  const group = assertDefined(status().groups[0], 'the group');
-  return outageReport(recordOf(state(), 'g'), { ...seen, group }, { limit: 10 });
-};
-const why = () =>
-  assertDefined(whyGroup(status(), state().history, 'g', report().outages), 'the answer');
+const outages = () => outagesIn(recordOf(state(), 'g'), 0).slice(1).map(withParts);
+const why = () => assertDefined(whyGroup(status(), state().history, 'g', outages()), 'the answer');
 const order = (command: Command) => void observer().runtime.submit(command, Infinity);
 const guard = () => ({ group: 'g', expectedEpoch: state().groups['g']?.epoch ?? 0 });
 const setMode = (mode: 'standby' | 'online') =>
