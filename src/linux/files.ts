@@ -22,7 +22,6 @@ export const stat = inTurn(fs.stat);
 export const statfs = inTurn(fs.statfs);
 
 export const appendFile = shared(fs.appendFile);
-export const copyFile = shared(fs.copyFile);
 export const lchown = shared(fs.lchown);
 export const mkdir = shared(fs.mkdir);
 export const rename = shared(fs.rename);
