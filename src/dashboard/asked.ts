@@ -9,8 +9,8 @@ import type { Author, SharedDaemon } from './shared-daemon.ts';
 export type Asked = Readonly<{
   daemon: SharedDaemon;
   orders: FollowedOrders;
-  /** The page's name for the order in this request. */
-  orderId: string;
+  /** The page's name for the order in this request. Null: the sender will not ask for the result. */
+  orderId: string | null;
   user: User;
   author: Author;
   /** The group or the node in the path. */
@@ -57,5 +57,6 @@ export function visiblePart(whole: Answer<ClusterStatus>, user: User): Answer<Cl
 /** Has an accepted order followed to its end. It is about the group in the path. */
 export function follow(asked: Asked, steps: Pick<Order, 'finish' | 'remarks'>): void {
   const { orders, orderId: id, user, name: scope } = asked;
+  if (id === null) return;
   orders.follow({ id, account: user.name, scope, status: () => status(asked), ...steps });
 }

@@ -1,4 +1,5 @@
 /** The routes that give an order. Each answers once the cluster has accepted it, and has it followed to its end. */
+import { randomUUID } from 'node:crypto';
 import { revisionOf } from '../cluster/wanted/revisions.ts';
 import { REQUESTS } from '../operator/api/requests.ts';
 import { STEADY_MS } from '../operator/results/await-result.ts';
@@ -59,7 +60,9 @@ export async function deleteGroup(asked: Asked) {
   const { daemon, name: group, author } = asked;
   const revisions = { [group]: revisionOf((await daemon.get('snapshot', {})).data.state, group) };
   const answer = await daemon.post('stopGroup', { group }, author);
-  follow(asked, {
+  // The second step is due even if no page asks for the result.
+  const named = { ...asked, orderId: asked.orderId ?? randomUUID() };
+  follow(named, {
     async finish(reach) {
       await reach(groupStops(group), 0);
       await daemon.post('deleteGroup', { group, revisions }, author);

@@ -146,7 +146,7 @@ export class Dashboard {
     const body = method === 'POST' ? await readBody(request, LIMITS.dashboardBytes) : undefined;
     const reason = querystring.unescape(String(headers['x-holdfast-reason'] ?? ''));
     const author = { name: network ? `${user.name}@dashboard` : user.name, reason };
-    const orderId = String(headers['x-holdfast-order'] ?? '').slice(0, ORDER_ID_LENGTH);
+    const orderId = String(headers['x-holdfast-order'] ?? '').slice(0, ORDER_ID_LENGTH) || null;
     const asked = { daemon: this.#daemon, orders: this.#orders, orderId, user, author, body };
     reply(await answer(method, path, asked));
   }

@@ -33,10 +33,13 @@ while :; do sleep 0.5; done
 export type Stage = Awaited<ReturnType<typeof operatorsStage>>;
 
 export async function operatorsStage() {
+  await using started = new AsyncDisposableStack();
+  const browser = started.use(await launch());
   const cluster = await workspace({ timeouts: PATIENT_TIMEOUTS, growing: true });
+  started.defer(() => cluster.down());
   const { path, socketOf, dataOf } = cluster.config;
   const place = dirname(path);
-  const [browser] = await Promise.all([launch(), cluster.start()]);
+  await cluster.start();
   const node = ['--config', path, '--node', HERE, '--data-directory', dataOf(HERE)];
   const argv = (...args: string[]) => [HOLDFAST, 'dashboard', ...args, ...node];
   const account = (name: string): string => {
@@ -54,6 +57,7 @@ export async function operatorsStage() {
     served = child;
     await once(createInterface(child.stdout), 'line');
   };
+  started.defer(() => void served?.kill('SIGKILL'));
   await serve();
   const script = join(place, 'web.sh');
   writeFileSync(script, PROGRAM);
@@ -65,6 +69,7 @@ export async function operatorsStage() {
     await page.getByRole('heading', { name: 'Groups' }).waitFor();
   };
 
+  const running = started.move();
   return {
     cluster,
     enter,
@@ -117,11 +122,7 @@ export async function operatorsStage() {
       await endOf(served);
       await serve();
     },
-    async down(): Promise<void> {
-      await browser.close();
-      served.kill('SIGKILL');
-      await cluster.down();
-    },
+    down: () => running.disposeAsync(),
   };
 }
 
