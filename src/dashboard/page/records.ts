@@ -71,11 +71,14 @@ export class Records {
       const atMs = Date.now();
       // The dashboard shares each answer for a moment, so this one may be older than the status.
       const agrees = group === undefined || servesClients(group) === (data.owner !== null);
-      const ages = hasFigures || (group !== undefined && data.outages.at(-1)?.endMs === null);
+      const isDown = group !== undefined && data.outages.at(-1)?.endMs === null;
+      // The chart of an open outage keeps up with the axis, which counts by itself.
+      const isWatched = hasFigures && isDown && group?.mode === 'online';
+      const freshMs = isWatched ? 0 : hasFigures || isDown ? FRESH_MS : Infinity;
       return {
         held: { kind: 'loaded', data, atMs },
         stamp: agrees && appliedIndex >= status.appliedIndex ? stamp : null,
-        untilMs: ages ? atMs + FRESH_MS : Infinity,
+        untilMs: atMs + freshMs,
       };
     } catch (error) {
       // If the node has just failed, the page keeps its last state. The next status tells whether it has.

@@ -27,13 +27,51 @@ export function chartsView(
   const { bars, endMs, total, note } = shown.chart();
   return [
     h('select', { name, 'data-choice': 'chart', 'aria-label': `Chart of ${name}` }, ...options),
-    h('table', { class: 'chart' }, h('tbody', {}, ...bars.map((bar) => barRow(bar, endMs)))),
     h('p', { class: 'total' }, h('b', {}, total), ' ', quiet(note)),
+    h(
+      'div',
+      {
+        class: 'parts',
+        tabindex: '0',
+        role: 'group',
+        'aria-label': `Parts of the chart of ${name}`,
+      },
+      h('table', { class: 'chart' }, ...byNode(bars).map((run) => runView(run, endMs))),
+    ),
   ];
 }
 
+type Run = Readonly<{ node: string | null; bars: Bar[] }>;
+
+/** A run ends where another node begins to work on a resource. */
+function byNode(bars: readonly Bar[]): readonly Run[] {
+  const runs: Run[] = [];
+  for (const bar of bars) {
+    const run = runs.at(-1);
+    const node = bar.resource === undefined ? null : bar.node;
+    if (run === undefined || (node !== null && node !== run.node)) runs.push({ node, bars: [bar] });
+    else run.bars.push(bar);
+  }
+  return runs;
+}
+
+function runView({ node, bars }: Run, endMs: number): Child {
+  const heading = h('th', { class: 'on-node', scope: 'rowgroup', colspan: '3' }, `on ${node}`);
+  const rows = bars.map((bar) => barRow(bar, endMs));
+  return h('tbody', {}, node === null ? '' : h('tr', {}, heading), ...rows);
+}
+
+/** An operator looks for the name of a resource first, and then for its phase. */
+function labelOf(part: Bar): readonly Child[] {
+  const { phase, resource, waitsFor } = part;
+  const subject = partSubject(part);
+  if (resource !== undefined) return [subject, ' ', quiet(phase)];
+  const isSentence = waitsFor === 'unknown' || waitsFor === 'operator' || waitsFor === 'retries';
+  return isSentence ? [subject] : [phase, ' ', quiet(subject)];
+}
+
 function barRow(part: Bar, endMs: number): Child {
-  const { phase, node, resource, offsetMs, durationMs, hasFailed } = part;
+  const { phase, node, offsetMs, durationMs, hasFailed } = part;
   const bar = h('div', {
     class: phase === 'wait' ? 'bar hollow' : hasFailed ? 'bar failed' : 'bar',
     role: 'img',
@@ -41,13 +79,10 @@ function barRow(part: Bar, endMs: number): Child {
   });
   bar.style.marginLeft = `${(100 * offsetMs) / endMs}%`;
   bar.style.width = `${(100 * durationMs) / endMs}%`;
-  // An operator looks for the name of a resource, and not for its phase.
-  const [first, second] =
-    resource === undefined ? [phase, partSubject(part)] : [partSubject(part), phase];
   return h(
     'tr',
     {},
-    h('th', { scope: 'row' }, first, ' ', quiet(second)),
+    h('th', { scope: 'row' }, ...labelOf(part)),
     h('td', {}, bar),
     h('td', {}, figureOf(part)),
   );

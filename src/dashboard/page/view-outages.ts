@@ -30,6 +30,12 @@ export function lengthSoFar(outage: OutageSummary): string {
   return `${isWhollyUnknown(outage) ? durationText(outage.unknownMs) : lengthText(outage)} so far`;
 }
 
+/** `4.2 s in 3 outages` */
+function downView(ms: number, count: number): readonly Child[] {
+  if (count === 0) return [downText(ms)];
+  return [durationText(ms), quiet(` in ${count} ${count === 1 ? 'outage' : 'outages'}`)];
+}
+
 export function availabilityView(
   group: string,
   held: Held<OutageDetails>,
@@ -45,11 +51,11 @@ export function availabilityView(
   const { plannedMs, planned, unplannedMs, unplanned, unknownMs } = availability;
   const share = servedShareText(availability);
   const figures = Object.entries({
-    Served: share ?? '-',
-    Unplanned: downText(unplannedMs, unplanned),
-    Planned: downText(plannedMs, planned),
-    Unknown: downText(unknownMs),
-  }).map(([name, figure]) => h('div', {}, h('dt', {}, name), h('dd', {}, figure)));
+    Served: [share ?? '-'],
+    Unplanned: downView(unplannedMs, unplanned),
+    Planned: downView(plannedMs, planned),
+    Unknown: [downText(unknownMs)],
+  }).map(([name, figure]) => h('div', {}, h('dt', {}, name), h('dd', {}, ...figure)));
   const covered = `This covers ${durationText(untilMs - sinceMs)}, from ${localTime(sinceMs)}.`;
   const notes = [...(share === null ? [] : [covered]), ...gapSentences(held.data)];
   return [
@@ -85,7 +91,7 @@ export function outageChartsView(group: string, held: Held<OutageDetails>, chose
   const { outages, firstStart } = held.data;
   const charted = (outage: Outage) => ({
     key: `${outage.index} ${outage.endMs}`,
-    label: `${localTime(outage.startMs)}, ${outageName(outage)}`,
+    label: `${outageName(outage)}, ${localTime(outage.startMs)}`,
     chart: () => outageChart(group, outage),
   });
   return chartsView(group, (firstStart ? [firstStart] : outages).map(charted), chosen);

@@ -139,7 +139,7 @@ describe('the dashboard', () => {
     await page.locator('.line', { hasText: `served by ${next.node}` }).waitFor();
     await page.locator('#last', { hasText: `failover from ${owner} to ${next.node}` }).waitFor();
     expect(await text('#dangers')).toContain(`${owner} is dead`);
-    expect(await text('.inside option:checked')).toContain(
+    expect(await text('[data-choice=chart] option:checked')).toContain(
       `failover from ${owner} to ${next.node}`,
     );
     await page.locator('.chart th', { hasText: /^server serve$/ }).waitFor();
@@ -147,7 +147,7 @@ describe('the dashboard', () => {
     await page.getByRole('heading', { name: `Needs attention: ${owner}` }).waitFor();
     await page.locator('.line', { hasText: /since \w+ +\d+ \d\d:/ }).waitFor();
     await page.locator('[data-action=move]:not([aria-disabled])').waitFor();
-    expect(await page.locator('.chart tr:not(:has(.bar))').count()).toBe(0);
+    expect(await page.locator('.chart tr:not(:has(.bar, .on-node))').count()).toBe(0);
     await picture(page, 'after');
     await page.getByLabel('Colours').selectOption('light');
     await toggleGroup();

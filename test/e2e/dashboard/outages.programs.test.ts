@@ -44,8 +44,10 @@ async function expectFiguresOfCommand(group: string): Promise<void> {
   const { stdout } = await type('history', '--outages', '--group', group);
   const row = stdout.split('\n').find((line) => line.startsWith(`${group} `) && line.includes('%'));
   const figures = row?.split(/ {2,}/).slice(-3);
+  const shown = async () =>
+    (await texts('.availability dd')).map((text) => text.replace(/ outages?$/, ''));
   await expect
-    .poll(() => texts('.availability dd'), { timeout: PATIENCE_MS })
+    .poll(shown, { timeout: PATIENCE_MS })
     .toEqual([expect.stringMatching(/^[\d.]+ %$/), ...(figures ?? [])]);
 }
 
@@ -69,6 +71,7 @@ afterAll(async () => {
 test('a group without an outage was served all the time', async () => {
   await page.getByRole('heading', { name: 'Everything is served' }).waitFor();
   await page.locator('.chart').waitFor();
+  await page.getByText('There are no alerts.').waitFor();
   expect(await texts('.availability dd')).toEqual(['100 %', '-', '-', '-']);
   await expectFits('healthy');
 });
@@ -81,7 +84,7 @@ test('the chart of a failover names each resource, and has every part of the out
   const { knownMs = 0, parts } = (await reportOf(SHOP))?.outages.at(-1) ?? {};
   expect(await texts('.total b')).toEqual([`${durationText(knownMs)} in all`]);
   expect(await texts('.outage-list b')).toEqual([durationText(knownMs)]);
-  const names = await texts('.chart th');
+  const names = await texts('.chart th[scope=row]');
   expect(names).toEqual(expect.arrayContaining(PROGRAMS.map((name) => `${name} serve`)));
   expect(names).toHaveLength(parts?.length ?? 0);
   const percents = await page.evaluate<number[]>(
@@ -96,12 +99,13 @@ test('the chart of a failover names each resource, and has every part of the out
 test('a failed move is one unplanned outage, with the words of the program', async () => {
   await page.getByRole('heading', { name: 'Everything is served' }).waitFor();
   writeFileSync(obstacleOf(cluster, 'node1'), '');
-  await type('move', SHOP, '--to', 'node1');
+  await type('move', SHOP, 'node1');
   const item = page.locator('.outage-list li', { hasText: /failed move from .*then served by/ });
   expect(await item.textContent()).toMatch(new RegExp(`unplanned: .*web failed.*${LAST_WORDS}`));
   const { knownMs = 0 } = (await reportOf(SHOP))?.outages.at(-1) ?? {};
   expect(await texts('.total b')).toEqual([`${durationText(knownMs)} in all`]);
   await page.locator('.chart th', { hasText: 'web (failed)' }).first().waitFor();
+  expect(await texts('.chart .on-node')).toContain('on node1');
   await expectFits('failed-move');
   await page.getByLabel(`Chart of ${SHOP}`).selectOption({ index: 1 });
   await page.locator('.chart th', { hasText: 'detect' }).waitFor();
@@ -156,7 +160,7 @@ test('a full record says what it has dropped, and still counts it', async () => 
   await page.locator('.gaps', { hasText: /3 outages up to .* no longer fit/ }).waitFor();
   expect(await page.locator('.outage-list li').count()).toBe(OUTAGE_LIMIT);
   await expectFiguresOfCommand('quick');
-  expect((await texts('.availability dd'))[2]).toMatch(new RegExp(` in ${restarts}$`));
+  expect((await texts('.availability dd'))[2]).toMatch(new RegExp(` in ${restarts} outages$`));
   await expectFits('full-record');
   await toggle('quick');
 });

@@ -69,7 +69,7 @@ test('a first start is called a start, is shown as planned, and is no outage', a
   await page.locator('#last', { hasText: `${SHOP}: start on node1` }).waitFor();
   await page.getByRole('button', { name: SHOP, exact: true }).click();
   expect(await page.locator('[data-choice=chart] option').textContent()).toMatch(
-    /, start on node1$/,
+    /^start on node1, /,
   );
   await page.getByText('No outage in this time.', { exact: true }).waitFor();
   expect(await page.evaluate('[...seen.alarms]')).toEqual([]);
