@@ -6,21 +6,19 @@
  * `cpuPercent` is the share of one CPU that the busiest daemon uses, without its guardian.
  */
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { loadavg } from 'node:os';
-import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { stringify } from 'yaml';
 import type { ClusterStatus } from '../src/operator/api/operator.ts';
 import { dataFrom, workspace } from '../test/e2e/support/workspace.ts';
 import { ask } from '../test/operator/server/unix-client.ts';
 import type { EmbeddedCluster } from '../test/tools/demo/embedded-cluster.ts';
 import { NODES } from '../test/tools/demo/embedded-config.ts';
 import { until } from '../test/tools/lab/kernel/index.ts';
-import { TICK_MS } from './clock-tick.ts';
+import { applyEmptyGroups } from './empty-groups.ts';
+import { processorMs } from './processor-time.ts';
 import { quantile } from './quantile.ts';
 import { keepResults } from './results.ts';
 import { timeoutOptions, timeoutsFrom } from './timeouts.ts';
@@ -35,11 +33,6 @@ const { values } = parseArgs({
 });
 const timeouts = timeoutsFrom(values);
 const phaseMs = Number(values.seconds) * 1_000;
-
-function processorMs(pid: number): number {
-  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').replace(/.*\) /, '').split(' ');
-  return (Number(fields[11]) + Number(fields[12])) * TICK_MS;
-}
 
 /** Moves a group without resources, and returns the time until the history says that it is served. */
 async function timedMove(socketPath: string, group: string): Promise<number> {
@@ -111,17 +104,14 @@ async function measure(cluster: EmbeddedCluster, groups: number): Promise<object
     lines.push(line);
   }
 
-  const file = join(cluster.directory, 'groups.yaml');
-  const more = Array.from({ length: groups - 1 }, (_, i) => ({ name: `group${i}`, resources: [] }));
-  writeFileSync(file, stringify({ groups: more }));
-  await phase('apply', () => dataFrom(cluster, someNode(), 'apply', '-f', file, '--no-wait'));
+  await phase('apply', () => applyEmptyGroups(cluster, someNode(), groups - 1));
   await phase('idle', () => pause(phaseMs));
   const leader = status.leader ?? '';
   await phase('one move a second', async () => {
     for (const endMs = performance.now() + phaseMs; performance.now() < endMs;) {
       const move = timedMove(
         cluster.config.socketOf(leader),
-        `group${movesMs.length % more.length}`,
+        `group${movesMs.length % (groups - 1)}`,
       );
       const [moveMs] = await Promise.all([move, pause(1_000)]);
       movesMs.push(moveMs);

@@ -19,6 +19,7 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
   footprint:
     'what an idle node costs: [--members 3,5,9] [--groups 1,10,100,1000] [--empty] [--seconds N] [--limit S]',
   groups: 'how calm a cluster of many groups is: [--groups 10,1000] [--detection D] [--seconds N]',
+  records: 'what full records of outages cost: [--groups N] [--snapshots N] [--failovers N]',
   interfaces:
     'what each question costs: [--groups 1,30,300] [--processes N] [--runs N] [--seconds N] [--alone]',
   volume:
@@ -36,6 +37,7 @@ const FILES: Readonly<Record<string, string>> = {
   interfaces: 'interfaces/main.ts',
   mirror: 'mirror/main.ts',
   peers: 'peers/main.ts',
+  records: 'records/main.ts',
   steady: 'steady/main.ts',
 };
 

@@ -1,0 +1,76 @@
+/**
+ * `npm run bench -- records`: what full records of outages cost, as ratios to empty ones. The two take turns, and every
+ * second pair runs backwards, so a host that changes its speed affects both alike.
+ */
+import { mkdtempDisposableSync } from 'node:fs';
+import { loadavg, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { bytesOf } from '../../src/cluster/outages/bound.ts';
+import { DEFAULT_TIMEOUTS } from '../../src/cluster/timing.ts';
+import { mapValues } from '../../src/lib/map.ts';
+import { workspace } from '../../test/e2e/support/workspace.ts';
+import { quantile } from '../quantile.ts';
+import { keepResults } from '../results.ts';
+import { failoverCosts, found } from './failover.ts';
+import { clusterOf, FILLINGS, type Filling, recordsOf, withPasts } from './filled.ts';
+import { snapshotCosts } from './snapshot.ts';
+
+const { values } = parseArgs({
+  options: {
+    groups: { type: 'string', default: '1000' },
+    snapshots: { type: 'string', default: '40' },
+    failovers: { type: 'string', default: '4' },
+  },
+});
+const groups = Number(values.groups);
+const records = { empty: recordsOf('empty'), full: recordsOf('full') };
+
+type Costs = Readonly<Record<string, number>>;
+
+/** For each figure: the median of each filling, and the median of the ratios within a pair of turns. */
+async function compare(pairs: number, measure: (filling: Filling) => Promise<Costs>) {
+  const turns: Record<Filling, Costs[]> = { empty: [], full: [] };
+  for (let pair = 0; pair < pairs; pair += 1)
+    for (const filling of pair % 2 === 0 ? FILLINGS : FILLINGS.toReversed())
+      turns[filling].push(await measure(filling));
+  const median = (all: readonly number[]) => Math.round(100 * quantile(all, 0.5)) / 100;
+  return Object.keys(turns.empty[0] ?? {}).map((figure) => {
+    const { empty, full } = mapValues(turns, (all) => all.map((costs) => costs[figure] ?? NaN));
+    const ratio = median(full.map((cost, pair) => cost / (empty[pair] ?? NaN)));
+    return { groups, figure, empty: median(empty), full: median(full), ratio, load: loadavg()[0] };
+  });
+}
+
+async function compareSnapshots(pairs: number) {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'holdfast-records-'));
+  const cluster = clusterOf(groups);
+  const states = mapValues(records, (pasts) => withPasts(cluster, pasts));
+  let index = 0;
+  return await compare(pairs, (filling) =>
+    snapshotCosts(states[filling], { directory: join(directory.path, filling), index: ++index }),
+  );
+}
+
+async function compareFailovers(pairs: number) {
+  if (pairs === 0) return [];
+  const cluster = await workspace({ growing: true, timeouts: DEFAULT_TIMEOUTS });
+  process.on('exit', () => cluster.down());
+  await found(cluster, groups);
+  const lines = await compare(pairs, async (filling) => {
+    const costs = await failoverCosts(cluster, records[filling]);
+    process.stderr.write(`${JSON.stringify({ filling, ...costs })}\n`);
+    return costs;
+  });
+  await cluster.remove();
+  return lines;
+}
+
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
+const table = [
+  ...(await compareSnapshots(Number(values.snapshots))),
+  ...(await compareFailovers(Number(values.failovers))),
+];
+keepResults('records', table, ['groups', 'figure']);
+const recordBytes = Math.min(...records.full.map(({ past }) => bytesOf(past)));
+console.log(JSON.stringify({ recordBytes, records: table }));
