@@ -57,11 +57,15 @@ export async function failoverCosts(
   );
   for (const other of others) cluster.powerOff(other);
   // The one group with resources also waits for its program.
-  const outages = reports.flatMap(({ group, outages }) => (group.startsWith('group') ? outages : []));
+  const outages = reports.flatMap(({ group, outages }) =>
+    group.startsWith('group') ? outages : [],
+  );
   const servedMs = Math.max(...outages.map(({ endMs }) => endMs ?? Infinity));
   const assignedMs = Math.min(
     ...outages.flatMap(({ startMs, parts }) =>
-      (parts ?? []).flatMap(({ phase, offsetMs }) => (phase === 'decide' ? startMs + offsetMs : [])),
+      (parts ?? []).flatMap(({ phase, offsetMs }) =>
+        phase === 'decide' ? startMs + offsetMs : [],
+      ),
     ),
   );
   return {

@@ -8,7 +8,6 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { bytesOf } from '../../src/cluster/outages/bound.ts';
 import { DEFAULT_TIMEOUTS } from '../../src/cluster/timing.ts';
-import { mapValues } from '../../src/lib/map.ts';
 import { workspace } from '../../test/e2e/support/workspace.ts';
 import { quantile } from '../quantile.ts';
 import { keepResults } from '../results.ts';
@@ -24,7 +23,11 @@ const { values } = parseArgs({
   },
 });
 const groups = Number(values.groups);
-const records = { empty: recordsOf('empty'), full: recordsOf('full') };
+const forEachFilling = <T>(make: (filling: Filling) => T) => ({
+  empty: make('empty'),
+  full: make('full'),
+});
+const records = forEachFilling(recordsOf);
 
 type Costs = Readonly<Record<string, number>>;
 
@@ -36,7 +39,9 @@ async function compare(pairs: number, measure: (filling: Filling) => Promise<Cos
       turns[filling].push(await measure(filling));
   const median = (all: readonly number[]) => Math.round(100 * quantile(all, 0.5)) / 100;
   return Object.keys(turns.empty[0] ?? {}).map((figure) => {
-    const { empty, full } = mapValues(turns, (all) => all.map((costs) => costs[figure] ?? NaN));
+    const { empty, full } = forEachFilling((filling) =>
+      turns[filling].map((costs) => costs[figure] ?? NaN),
+    );
     const ratio = median(full.map((cost, pair) => cost / (empty[pair] ?? NaN)));
     return { groups, figure, empty: median(empty), full: median(full), ratio, load: loadavg()[0] };
   });
@@ -45,7 +50,7 @@ async function compare(pairs: number, measure: (filling: Filling) => Promise<Cos
 async function compareSnapshots(pairs: number) {
   using directory = mkdtempDisposableSync(join(tmpdir(), 'holdfast-records-'));
   const cluster = clusterOf(groups);
-  const states = mapValues(records, (pasts) => withPasts(cluster, pasts));
+  const states = forEachFilling((filling) => withPasts(cluster, records[filling]));
   let index = 0;
   return await compare(pairs, (filling) =>
     snapshotCosts(states[filling], { directory: join(directory.path, filling), index: ++index }),

@@ -13,7 +13,7 @@ import { answered, groupWhen, hiccup, servedElsewhere } from './steps.ts';
 /** Longer than the way from a lost VLAN to the move. */
 const LONGER_THAN_A_MOVE_MS = 30_000;
 /** A link needs a hello and its answer, after the first round has opened the sockets. */
-const ROUNDS_TO_LINK = 5;
+export const UNTIL_LINKED_MS = 5 * ROUND_MS;
 
 /** Changes a flag of the node's port. The port is made again when the node boots. */
 const portWith = (flag: string, wanted: 'on' | 'off' = 'on') =>
@@ -76,7 +76,7 @@ async function loseVlanAfterPeers(round: Round): Promise<void> {
 async function isolatePorts(round: Round): Promise<void> {
   const { owner } = round.roles();
   // Nodes that have never heard each other give no warning, and the group may be only a moment old.
-  await pause(ROUNDS_TO_LINK * ROUND_MS);
+  await pause(UNTIL_LINKED_MS);
   for (const node of round.site.lab.nodes) await round.inject(portWith('isolated'), node);
   await pause(LONGER_THAN_A_MOVE_MS);
   await groupWhen(

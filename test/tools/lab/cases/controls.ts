@@ -29,6 +29,7 @@ import {
   standbyReturnsFirst,
   writeBehindTakeover,
 } from './mirrors.ts';
+import { WITH_THREE_APPLICATIONS } from './outage-records.ts';
 import { killUnsupervisedDaemon, loseMajority } from './owners.ts';
 import { WITH_MULTIPATHD } from './paths.ts';
 import { emptyTableOfStandby, failOverWithoutLastWal, REPLICATED_ON_TWO } from './replicated.ts';
@@ -62,7 +63,7 @@ async function blockClients({ site }: Round): Promise<void> {
   await site.lab.client.run(['nft', 'delete table inet wall']);
 }
 
-/** The record then has a fault that Holdfast notices, and a long pause of the clients that the history lacks. */
+/** The record then has a fault that Holdfast notices, and a long pause of the clients that the record lacks. */
 async function blockClientsBesideFault(round: Round): Promise<void> {
   await Promise.all([blockClients(round), round.inject(daemonKill, round.roles().standby)]);
 }
@@ -219,7 +220,25 @@ const OF_THE_CHECKERS = [
       site: NATIVE,
       play: blockClientsBesideFault,
     },
-    /^outages: .* the history shows no outage/,
+    /^outages: .* the record shows no outage/,
+  ),
+  control(
+    'outage-parts',
+    {
+      about: 'an owner reports its start without the names of its resources',
+      site: without('named-starts', WITH_THREE_APPLICATIONS),
+      play: schedule('move standby'),
+    },
+    /^outages: .* has no part for the start of pool/,
+  ),
+  control(
+    'outage-suspicions',
+    {
+      about: 'an owner keeps to itself that a probe has failed',
+      site: without('suspicions', WITH_THREE_APPLICATIONS),
+      play: schedule('application-hang owner for 8000'),
+    },
+    /^outages: .* the record shows no outage/,
   ),
 ];
 

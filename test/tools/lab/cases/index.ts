@@ -17,6 +17,7 @@ import { MIRROR_ENCRYPTION_CASES } from './mirror-encryption.ts';
 import { MIRROR_UPKEEP_CASES } from './mirror-upkeep.ts';
 import { MIRROR_CASES } from './mirrors.ts';
 import { OLD_LEG_CASES } from './old-legs.ts';
+import { OUTAGE_RECORD_CASES } from './outage-records.ts';
 import { OUTAGE_CASES } from './outages.ts';
 import { OWN_TOOL_CASES } from './own-tools.ts';
 import { OWNER_CASES } from './owners.ts';
@@ -43,6 +44,7 @@ export const CASES: readonly Case[] = [
   ...HICCUP_CASES,
   ...WAIT_CASES,
   ...OUTAGE_CASES,
+  ...OUTAGE_RECORD_CASES,
   ...LAPSE_CASES,
   ...TAKEOVER_CASES,
   ...THAW_CASES,

@@ -1,6 +1,7 @@
 /** A made-up record of a quiet minute, which the tests of the checkers change. node1 owns `db` in epoch 1. */
 import type { HistoryEntry } from '../../../../src/cluster/state.ts';
 import { DEFAULT_TIMEOUTS } from '../../../../src/cluster/timing.ts';
+import type { Outage, OutageReport } from '../../../../src/operator/api/operator.ts';
 import { entry } from '../../../operator/server/fake-history.ts';
 import type { LogEntry } from '../recording/log-tail.ts';
 import type { GuestView, Observation, Process } from '../recording/observer.ts';
@@ -36,11 +37,53 @@ export const logged = (node: number, event: string, facts = {}): LogEntry => ({
   facts,
 });
 
-export const lineOf = (
+const lineOf = (
   atMs: number,
   event: HistoryEntry['event'],
   more: Partial<HistoryEntry> = {},
 ): HistoryEntry => entry(0, { atMs, event, group: 'db', epoch: 1, node: 'node1', ...more });
+
+/** A failover of `db`. */
+export function outageOf(startMs: number, endMs: number, more: Partial<Outage> = {}): Outage {
+  const lengthMs = endMs - startMs;
+  const times = { offsetMs: 0, durationMs: lengthMs, ranMs: lengthMs };
+  return {
+    startMs,
+    endMs,
+    knownMs: lengthMs,
+    unknownMs: 0,
+    isPlanned: false,
+    from: 'node1',
+    to: 'node2',
+    epoch: 2,
+    index: 1,
+    takeovers: 1,
+    cause: { kind: 'node-lost', node: 'node1', detail: '' },
+    parts: [{ phase: 'serve', resource: 'server', node: 'node2', ...times }],
+    ...more,
+  };
+}
+
+/** No checker reads its availability. */
+export const reportOf = (...outages: readonly Outage[]): OutageReport => ({
+  group: 'db',
+  sinceMs: 0,
+  untilMs: END_AT,
+  recordedSinceMs: -500,
+  owner: 'node1',
+  availability: {
+    servedMs: 0,
+    plannedMs: 0,
+    unplannedMs: 0,
+    unknownMs: 0,
+    planned: 0,
+    unplanned: 0,
+  },
+  outages,
+  omitted: 0,
+  dropped: [],
+  unwatched: [],
+});
 
 export const running = (pid: number, command: string, more: Partial<Process> = {}): Process => ({
   pid,
@@ -122,6 +165,7 @@ export const QUIET: RoundRecord = {
   comparisons: [],
   recoveries: [{ when: 'after all faults have ended', waitedMs: 0, troubles: [] }],
   history: [lineOf(-1_000, 'assigned', { from: null }), lineOf(-500, 'serving')],
+  outages: [reportOf()],
   first: lookAt(1, 1),
   last: lookAt(1, 1),
 };
@@ -140,5 +184,6 @@ export const FAILOVER: RoundRecord = {
     lineOf(10_200, 'assigned', { epoch: 2, node: 'node2', from: 'node1', unservedMs: 200 }),
     lineOf(11_000, 'serving', { epoch: 2, node: 'node2' }),
   ],
+  outages: [reportOf(outageOf(10_000, 11_000))],
   last: lookAt(2, 2),
 };

@@ -29,7 +29,7 @@ export const cutting =
     return () => lab.restore(...cuts);
   };
 
-const ofAllNodes = (numbers: readonly NetworkNumber[]) =>
+export const ofAllNodes = (numbers: readonly NetworkNumber[]) =>
   cutting(({ site }) =>
     site.lab.nodes.flatMap(({ id: guest }) => numbers.map((network) => ({ guest, network }))),
   );

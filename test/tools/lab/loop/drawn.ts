@@ -39,6 +39,7 @@ export const DRAWN: readonly DrawnRun[] = [
       argv: `${site} --minutes ${minutesOfASite}`,
     }),
   ),
+  { name: 'three-applications', tier: 'long', argv: '--workload three-applications --rounds 8' },
   { name: 'replicated', tier: 'long', argv: '--setup replicated --rounds 8' },
   ...[1, 2, 3, 4].map(
     (part): DrawnRun => ({

@@ -110,6 +110,7 @@ function troublesIn(status: ClusterStatus, site: Site): readonly string[] {
             ? []
             : `the mirror of ${name} is ${state}${problem ? `: ${problem.detail}` : ''}`,
         ),
+        ...(group.mayBeUnreachable ? [`the owner of ${name} hears no peer among its clients`] : []),
         ...(group.phase === 'releasing' ? [`${name} is about to stop`] : []),
         ...(isBehind ? [`${node} lacks the newest epoch of ${name}`] : []),
         ...(group.extension === undefined ? [] : [`${name} has a long lease`]),

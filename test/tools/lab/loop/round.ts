@@ -3,7 +3,7 @@
  * played by the same function, `playRound`.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { MINIMUM_LEVEL } from '../../../../src/cluster/level.ts';
+import { MINIMUM_LEVEL, RECORD_LEVEL } from '../../../../src/cluster/level.ts';
 import { HISTORY_LIMIT, type HistoryEntry } from '../../../../src/cluster/state.ts';
 import { deriveTimeouts } from '../../../../src/cluster/timing.ts';
 import { assertDefined } from '../../../../src/lib/assert.ts';
@@ -290,7 +290,7 @@ export async function playRound(
   const recording = await takeRecord(site);
   const record = {
     ...recording,
-    history: hasRecovered ? await historyOf(site) : null,
+    ...(hasRecovered ? await pastOf(site, recording.fromAt) : NO_PAST),
     faults: round.faults,
     background: round.background,
     rootFiles: await site.rootFiles.take(),
@@ -320,17 +320,27 @@ export async function takeRecord(site: Site) {
   return { ...recording, stalls: site.stalls.take(), writes };
 }
 
-/** The newest history of any node. Guests have wall clocks of their own, and release 0.2.0 dates no outage. */
-async function historyOf({ lab, all }: Site): Promise<RoundRecord['history']> {
-  if (lab.kind === 'kernel') return null;
+type Past = Pick<RoundRecord, 'history' | 'outages'>;
+const NO_PAST: Past = { history: null, outages: null };
+
+/** Guests have wall clocks of their own. Release 0.2.0 dates no outage, and 0.3.0 keeps no record of them. */
+async function pastOf(site: Site, sinceAt: number): Promise<Past> {
+  const { lab, all } = site;
+  if (lab.kind === 'kernel') return NO_PAST;
   const askAll = async <T>(path: string) =>
     (await Promise.all(lab.nodes.map(({ id }) => all.ask<T>(id, path)))).filter(
       (answer) => answer !== undefined,
     );
   const snapshots = await askAll<ClusterSnapshot>('/v1/plan/snapshot');
-  if (snapshots.some(({ state }) => state.level < MINIMUM_LEVEL)) return null;
+  const level = Math.min(...snapshots.map(({ state }) => state.level));
+  if (level < MINIMUM_LEVEL) return NO_PAST;
   const histories = await askAll<readonly HistoryEntry[]>(`/v1/history?limit=${HISTORY_LIMIT}`);
-  return histories.toSorted((a, b) => (b.at(-1)?.index ?? 0) - (a.at(-1)?.index ?? 0))[0] ?? [];
+  const [history = []] = histories.toSorted(
+    (a, b) => (b.at(-1)?.index ?? 0) - (a.at(-1)?.index ?? 0),
+  );
+  if (level < RECORD_LEVEL) return { history, outages: null };
+  const isAnswer = (reports: readonly unknown[]) => reports.length > 0;
+  return { history, outages: await lastLook(() => site.outagesSince(sinceAt), isAnswer, CLEANUP) };
 }
 
 /** A hole may reach the archive some rounds after the error that has made it. */

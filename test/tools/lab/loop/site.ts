@@ -2,9 +2,10 @@
  * A set-up with its workloads running: real daemons, their clients, and the recorder. All rounds of a run share one.
  */
 import { join } from 'node:path';
+import { OUTAGE_LIMIT } from '../../../../src/cluster/outages/bound.ts';
 import { DEFAULT_TIMEOUTS, type Timeouts } from '../../../../src/cluster/timing.ts';
 import { assertDefined } from '../../../../src/lib/assert.ts';
-import type { ClusterStatus } from '../../../../src/operator/api/operator.ts';
+import type { ClusterStatus, OutageReport } from '../../../../src/operator/api/operator.ts';
 import { MANIFESTS } from '../../../../src/resources/manifests.ts';
 import { SYSTEMD } from '../../sandbox/needs.ts';
 import { installProgram } from '../c-program.ts';
@@ -147,6 +148,14 @@ export class Site {
       if (status?.quorate && status.leader === status.node) return status;
     }
     return undefined;
+  }
+
+  /** The outages since this time, as the leader has them. Empty: there is no leader. */
+  async outagesSince(at: number): Promise<readonly OutageReport[]> {
+    const { node } = (await this.currentStatus()) ?? {};
+    if (node === undefined) return [];
+    const path = `/v1/outages?sinceMs=${at}&limit=${OUTAGE_LIMIT}`;
+    return (await this.all.ask<readonly OutageReport[]>(nodeNumber(node), path)) ?? [];
   }
 
   /** Posts to /v1/PATH on one node after the other, until one accepts. Returns whether one has. */
@@ -299,6 +308,7 @@ async function startGroups(
       program,
       hasStamper: stamps !== null,
       monitorMs: Math.max(...resources.map(monitorMsOf)),
+      ...workload.recorded,
       clients,
       definition,
     });

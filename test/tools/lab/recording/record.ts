@@ -4,6 +4,7 @@
  */
 import type { HistoryEntry } from '../../../../src/cluster/state.ts';
 import type { Timeouts } from '../../../../src/cluster/timing.ts';
+import type { OutageReport } from '../../../../src/operator/api/operator.ts';
 import type { JournalEntry } from '../journal.ts';
 import type { LogEntry } from './log-tail.ts';
 import type { Observation } from './observer.ts';
@@ -30,6 +31,10 @@ export type WatchedGroup = {
   readonly hasStamper: boolean;
   /** The longest time that one of its monitors may need to notice a hang: its interval and its timeout. */
   readonly monitorMs: number;
+  /** A monitor notices within this time that `program` hangs. Missing: its probe may not notice that. */
+  readonly hangNoticedMs?: number;
+  /** The resources that the record of each takeover must name. */
+  readonly applications?: readonly string[];
 };
 
 export type Assignment = {
@@ -177,6 +182,8 @@ export type RoundRecord = Recording & {
   readonly recoveries: readonly Recovery[];
   /** The cluster's history after the recovery. Null: there is none that dates outages on the host's clock. */
   readonly history: readonly HistoryEntry[] | null;
+  /** The outages of this round, as the cluster has recorded them. Null: it has no record on the host's clock. */
+  readonly outages: readonly OutageReport[] | null;
   /** The machines before the first fault. */
   readonly first: Observation;
   /** The machines after the recovery. Null: the cluster did not recover. */

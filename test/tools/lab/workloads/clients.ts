@@ -16,10 +16,12 @@ type Temper = { readonly limitMs: number; readonly reconnectMs: number };
 
 const PATIENT: Temper = { limitMs: 30_000, reconnectMs: 1_000 };
 /** A guest may need seconds for a login. */
-const IMPATIENT = {
+export const IMPATIENT = {
   native: { limitMs: 1_500, reconnectMs: 200 },
   kernel: { limitMs: 8_000, reconnectMs: 500 },
 } satisfies Record<string, Temper>;
+/** In the native back end: while a service is silent, a new write begins this often. */
+export const POLLING_MS = IMPATIENT.native.limitMs + IMPATIENT.native.reconnectMs;
 const LOAD_RUN_MS = 15_000;
 const DELIVERY = { limitMs: 60_000, intervalMs: 500 };
 

@@ -5,10 +5,18 @@ import { MARIADB, POSTGRESQL, POSTGRESQL_BIN, REDIS } from '../../sandbox/needs.
 import { localPsql, PSQL } from '../psql.ts';
 import { fromRecipe } from './recipe.ts';
 import { dialogueSession } from './sessions.ts';
-import { isEach, type Place, READ_LIMIT_MS, type Service, type Workload } from './workload.ts';
+import {
+  isEach,
+  type Place,
+  READ_LIMIT_MS,
+  type Service,
+  type Session,
+  type Workload,
+} from './workload.ts';
 
 const REWRITE_EACH = 1_000;
 const THINK_MS = 10;
+const POSTGRESQL_PORT = 5432;
 
 /** Each receipt pays 1 into an account and into the branch, in the same transaction. */
 export const BOOKS = `create table receipts (word text, padding text);
@@ -30,22 +38,29 @@ export const psqlOf = (place: Pick<Place, 'address'>): readonly string[] => [
   loginOf(place),
 ];
 
+/** `port` is that of a program in front of the database. */
+export function postgresqlSession(
+  service: Service & { readonly port?: number },
+  limitMs: number,
+): Session {
+  const request = (receipt: string) =>
+    `${isEach(REWRITE_EACH, receipt) ? 'vacuum full receipts;' : ''}
+      with account as (update accounts set balance = balance + 1 where id = ${Number(receipt.split('-')[1]) % 100}),
+        branch as (update branch set balance = balance + 1)
+      insert into receipts values ('${receipt}', repeat('x', 200)) returning word;`;
+  const environment = { PGPORT: `${service.port ?? POSTGRESQL_PORT}` };
+  return dialogueSession(service.lab, { argv: psqlOf(service), environment, request }, limitMs);
+}
+
 export const postgresql: Workload = {
   name: 'postgresql',
   needs: POSTGRESQL,
-  silentPort: 5432,
+  silentPort: POSTGRESQL_PORT,
   program: ({ directory }) => `^[^ ]*/postgres -D ${directory}/`,
   define: (place) => fromRecipe('postgresql', place),
   admit: ({ group }) => `${localPsql(group)} -c "alter user postgres password 'lab'; ${BOOKS}"`,
   thinkMs: THINK_MS,
-  connect: (service, limitMs) => {
-    const request = (receipt: string) =>
-      `${isEach(REWRITE_EACH, receipt) ? 'vacuum full receipts;' : ''}
-      with account as (update accounts set balance = balance + 1 where id = ${Number(receipt.split('-')[1]) % 100}),
-        branch as (update branch set balance = balance + 1)
-      insert into receipts values ('${receipt}', repeat('x', 200)) returning word;`;
-    return dialogueSession(service.lab, { argv: psqlOf(service), request }, limitMs);
-  },
+  connect: postgresqlSession,
   read: (service) =>
     service.lab.client.run(
       [...psqlOf(service), '-c', CHECK_BOOKS, '-c', 'select word from receipts'],

@@ -4,6 +4,7 @@ import { mariadb, pgbench, postgresql, redis } from './databases.ts';
 import { container, nfs, nginx, opensmtpd, samba } from './file-services.ts';
 import { ledger } from './ledger.ts';
 import { balanced, bgp, ownAddresses, provider } from './routed.ts';
+import { threeApplications } from './three-applications.ts';
 import type { Workload } from './workload.ts';
 
 /** One for each recipe, in the order of `holdfast recipe`. */
@@ -25,6 +26,7 @@ export const WORKLOADS: readonly Workload[] = [
   pgbenchArchived,
   asynchronous,
   ledger,
+  threeApplications,
   balanced,
   bgp,
   provider,

@@ -4,6 +4,7 @@
  */
 import type { Needs } from '../../sandbox/packages.ts';
 import type { Lab, Machine } from '../lab.ts';
+import type { WatchedGroup } from '../recording/record.ts';
 
 export type Resource = { readonly type: string; readonly [parameter: string]: unknown };
 
@@ -54,6 +55,8 @@ export type Workload = {
   };
   /** See `WatchedGroup.program`. */
   program(place: Place): string | null;
+  /** What the checker `outages` may ask of this group beyond the usual. */
+  readonly recorded?: Pick<WatchedGroup, 'hangNoticedMs' | 'applications'>;
   /** Called once, before any daemon runs. */
   prepare?(lab: Lab): void | Promise<void>;
   /** Shell text for each node after each boot. */
