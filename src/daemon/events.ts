@@ -71,7 +71,7 @@ export type OwnershipEvent = Ownership &
         readonly detail: string;
         /** It waits for something that all nodes share (`resources/verdict.ts`). */
         readonly isStalled?: true;
-        /** With `isStalled`: the time since the resource was last found well. */
+        /** If it is stalled, suspect or busy: the time since the resource was last found well. */
         readonly lastedMs?: Millis;
         /** Its probe has failed, but not often enough yet. */
         readonly isSuspect?: true;

@@ -116,6 +116,8 @@ export type RunEvent =
       readonly detail: string;
       /** For a suspicion: the time since the resource was last found well. Default: 0. */
       readonly lastedMs?: Millis;
+      /** The same for a proof that only a periodic check has found. No decision reads it. */
+      readonly uncheckedMs?: Millis;
     }
   | { readonly kind: 'lease'; readonly state: 'serve' | 'resume' | 'lost' }
   | {

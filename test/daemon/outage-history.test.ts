@@ -185,3 +185,36 @@ it('it does not wait if it has committed another entry without its peer', async 
   runtime.post({ kind: 'woke-late', byMs: cluster.timeouts.leaseMs });
   await until(() => outages().length > before);
 });
+
+/** node1 hears nobody on the clients' network, and no other node knows better. */
+async function unheard() {
+  const scene = await serving();
+  const { cluster } = scene;
+  const { runtime } = cluster.machine('node1');
+  const report = (reach: Reach) =>
+    runtime.post({ kind: 'reach-changed', changes: [{ group: 'g', reach }] });
+  await cluster.clock.advance(20_000);
+  report('lost');
+  await cluster.clock.advance(DOWN_MS);
+  return { ...scene, runtime, report, silentMs: SILENT_ROUNDS * ROUND_MS + DOWN_MS };
+}
+
+it("the time in which the clients' switch may have failed is unknown", async () => {
+  const { cluster, outages, report, silentMs } = await unheard();
+  report('linked');
+  await cluster.clock.advance(1_000);
+  expect(outages()).toMatchObject([{ knownMs: 0, cause: { kind: 'network', node: 'node1' } }]);
+  expect(outages()[0]?.unknownMs).toBeGreaterThanOrEqual(silentMs);
+});
+
+it('it stays unknown, and is no part of the move that ends it', async () => {
+  const { runtime, until, outages, silentMs } = await unheard();
+  const order = { kind: 'release', group: 'g', expectedEpoch: 1, reason: 'move' } as const;
+  void runtime.submit({ ...order, to: 'node2', by: 'test' }, DOWN_MS);
+  await until(() => outages().at(-1)?.to === 'node2');
+  expect(outages()).toMatchObject([
+    { knownMs: 0, cause: { kind: 'network' } },
+    { isPlanned: true, unknownMs: 0 },
+  ]);
+  expect(outages()[0]?.unknownMs).toBeGreaterThanOrEqual(silentMs);
+});

@@ -68,7 +68,7 @@ export function follow(record: OutageRecord | null, entry: Happening): OutageRec
     case 'expired':
       // An older epoch may report its stop after the next owner has begun to serve.
       if (present.kind === 'served' && epoch < present.epoch) return record;
-      return ended(interrupted(record, entry), entry);
+      return ended(suspected(interrupted(record, entry), entry), entry);
     case 'serving':
       return present.kind === 'down' ? serving({ ...record, present }, entry) : record;
     case 'resumed':
@@ -143,6 +143,18 @@ function redated({ outage, earliestMs }: Down, entry: Happening): OpenOutage {
 function withKnownStart<O extends OpenOutage>(outage: O, servedMs: number): O {
   const startMs = Math.min(Math.max(outage.startMs, servedMs), outage.knownFromMs);
   return { ...outage, ...withStart(outage, startMs) };
+}
+
+/** A suspicion that has lasted until the owner stopped is an outage of its own, because that stop may be planned. */
+function suspected(record: DownRecord, entry: Happening): DownRecord {
+  const { atMs, node, epoch, index, account, unservedMs } = entry;
+  if (account?.suspicion === undefined || typeof unservedMs !== 'number') return record;
+  const { cause, durationMs } = account.suspicion;
+  const endMs = Math.round(atMs - unservedMs);
+  const begun = beginOutage({ atMs: endMs - Math.round(durationMs), from: node, epoch, cause });
+  const late = { ...begun, knownFromMs: endMs, endMs, to: null, index };
+  const { present } = record;
+  return { ...withInserted(record, late, present.outage.startMs), present };
 }
 
 function ended(before: DownRecord, entry: Happening): OutageRecord {
@@ -241,11 +253,12 @@ function resumed(record: OutageRecord, entry: Happening): OutageRecord {
   if (interruption === undefined || node === null) return record;
   const startMs = Math.round(atMs - (unservedMs ?? interruption.lastedMs));
   const endMs = startMs + Math.round(interruption.lastedMs);
-  const begun = beginOutage({ atMs: startMs, from: node, epoch, cause });
+  const suspectedMs = startMs - Math.round(account?.suspicion?.durationMs ?? 0);
+  const begun = beginOutage({ atMs: suspectedMs, from: node, epoch, cause });
   const measured = account === undefined ? begun : withSteps(begun, account, node, atMs);
   const outage = account?.setback ? withTrouble(measured, account.setback) : measured;
   // The history joins the oldest interruptions of an epoch, with the service between them.
-  const isUnknown = interruption.count > 1 || account?.isUnknown === true;
+  const isUnknown = interruption.count > 1;
   const late = { ...outage, knownFromMs: isUnknown ? endMs : startMs, endMs, to: node, index };
   const { present } = record;
   if (present.kind === 'down') return withInserted(record, late, present.outage.startMs);

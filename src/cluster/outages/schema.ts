@@ -37,8 +37,8 @@ export const accountSchema = fields({
   cause: causeSchema.nullable(),
   /** The first failure during a planned interruption. */
   setback: causeSchema.optional(),
-  /** The owner cannot tell whether clients were served meanwhile. */
-  isUnknown: z.literal(true).optional(),
+  /** For this time before the interruption, the owner cannot tell whether clients were served. */
+  suspicion: fields({ cause: causeSchema, durationMs: finite }).optional(),
   steps: list(fields({ ...stepFields, agoMs: finite }), STEP_LIMIT),
 });
 export type Account = z.infer<typeof accountSchema>;

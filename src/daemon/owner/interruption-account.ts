@@ -14,6 +14,7 @@ import type { RunEvent } from '../../owner/run-types.ts';
 import { classOf } from '../../resources/manifests.ts';
 import type { GroupContext } from '../effects.ts';
 import type { OfKind } from '../events.ts';
+import type { Suspicion } from './suspicion.ts';
 
 type Step = Omit<Account['steps'][number], 'agoMs'> & { readonly startedMs: Millis };
 type News = OfKind<RunEvent, 'action-done' | 'broken'>;
@@ -24,6 +25,7 @@ const NO_FAILURES: readonly (string | null)[] = ['MOUNT_ADOPTED', OWNER_RESTARTE
 export class InterruptionAccount {
   private first: Cause | null = null;
   private setback: Cause | null = null;
+  private suspicion: Account['suspicion'];
   private steps: readonly Step[] = [];
 
   /** `shouldRun`: the group is not on its way down, which would abort its starts. */
@@ -61,6 +63,11 @@ export class InterruptionAccount {
     else if (isPlannedCause(this.first) && !isPlannedCause(cause)) this.setback ??= cause;
   }
 
+  /** The suspicion has lasted until the interruption began, or until it proved harmless. */
+  suspect({ cause, sinceMs }: Suspicion, untilMs: Millis): void {
+    this.suspicion = { cause, durationMs: Math.round(untilMs - sinceMs) };
+  }
+
   /** Returns the account, and begins a new one. */
   take(now: Millis): Account {
     const steps = this.steps.map(({ startedMs, durationMs, ...step }) => ({
@@ -68,12 +75,13 @@ export class InterruptionAccount {
       durationMs: Math.round(startedMs + durationMs) - Math.round(startedMs),
       agoMs: Math.round(now) - Math.round(startedMs),
     }));
-    const account = { cause: this.first, ...(this.setback && { setback: this.setback }), steps };
+    const { first: cause, setback, suspicion } = this;
+    const account = { cause, ...(setback && { setback }), ...(suspicion && { suspicion }), steps };
     this.clear();
     return account;
   }
 
   clear(): void {
-    [this.first, this.setback, this.steps] = [null, null, []];
+    [this.first, this.setback, this.suspicion, this.steps] = [null, null, undefined, []];
   }
 }

@@ -36,7 +36,15 @@ type LocalGroupsEvent =
   | { readonly kind: 'caught-up' };
 
 export class LocalGroups extends Part<
-  'config' | 'incarnation' | 'comebackMs' | 'bootId' | 'replica' | 'members' | 'lease' | 'detection'
+  | 'config'
+  | 'incarnation'
+  | 'comebackMs'
+  | 'bootId'
+  | 'replica'
+  | 'members'
+  | 'lease'
+  | 'detection'
+  | 'reach'
 > {
   private readonly running = new Map<GroupId, OwnedGroup>();
   /** The running groups that are not steady. Only they cost work in each turn. */

@@ -53,7 +53,7 @@ import type { Handover } from './handover.ts';
 import { isInCharge } from './handover-rule.ts';
 import { type LapseRule, lapseRuleOf } from './lapse-rule.ts';
 import { PlannedStop } from './planned-stop.ts';
-import { type ResourceReport, ResourceReporter } from './resource-report.ts';
+import { type ResourceReport, ResourceReporter, type Suspect } from './resource-report.ts';
 import {
   inheritedServiceEndMs,
   resumedReport,
@@ -63,7 +63,7 @@ import {
 import type { Departure } from './stop-turns.ts';
 
 type Node = Context<
-  'config' | 'incarnation' | 'comebackMs' | 'bootId' | 'replica' | 'lease' | 'detection'
+  'config' | 'incarnation' | 'comebackMs' | 'bootId' | 'replica' | 'lease' | 'detection' | 'reach'
 >;
 
 export type OwnedGroupEvent =
@@ -170,8 +170,13 @@ export class OwnedGroup extends Part<keyof Node> {
     return this.reporter.report;
   }
 
+  get suspect(): Suspect | null {
+    return this.reporter.suspectAmong(() => this.resources.states());
+  }
+
   step(event: OwnedGroupEvent, now: Millis): readonly Effect[] {
     if ('lastedMs' in event) this.service.doubt(now - (event.lastedMs ?? 0));
+    if ('uncheckedMs' in event) this.service.doubt(now - (event.uncheckedMs ?? 0));
     if (event.kind === 'action-done' || event.kind === 'broken')
       this.service.account.note(event, this.context, this.run.runs);
     switch (event.kind) {
@@ -248,14 +253,15 @@ export class OwnedGroup extends Part<keyof Node> {
         return [report({ kind: 'teardown-hash', ...this.guard, secretHash, ...awaits })];
       }
       case 'reach-changed':
-        this.service.doubtReach(now);
+        this.service.doubtReach(this.node.reach.of(this.run.group), now);
         break;
       case 'unfreezable':
         this.handover.noteCanFreeze(false);
         break;
       case 'health': {
         const { resource, code, detail } = event;
-        this.reporter.noteHealth(resource, event);
+        const wellMs = event.lastedMs === undefined ? undefined : now - event.lastedMs;
+        this.reporter.noteHealth(resource, { ...event, wellMs });
         this.reporter.update(this.resources.states());
         const state = code === null ? 'well' : 'degraded';
         this.effects.push({ kind: 'local', ...this.ownership, state, detail });

@@ -57,8 +57,13 @@ export type Health = {
   readonly detail?: string;
   readonly isStalled?: true;
   readonly isSuspect?: true;
+  /** When the monitor last found the resource well. Missing: it works. */
+  readonly wellMs?: Millis | undefined;
   readonly pendingRestart?: string;
 };
+
+/** A resource that is busy, or whose probe has failed, but not often enough for a restart. */
+export type Suspect = Readonly<Record<'resource' | 'code' | 'detail', string> & { wellMs: Millis }>;
 
 /** Keeps what the monitors and the starts of one run have shown, and makes the report from it. */
 export class ResourceReporter {
@@ -112,6 +117,16 @@ export class ResourceReporter {
   isAiling(resource: string): boolean {
     const { isStalled, isSuspect } = this.health.get(resource) ?? {};
     return isStalled === true || isSuspect === true;
+  }
+
+  /** One that the group needs. `states` is asked only if a probe has failed. */
+  suspectAmong(states: () => readonly RunResource[]): Suspect | null {
+    for (const [resource, { isStalled, code, detail = '', wellMs }] of this.health) {
+      if (isStalled || code === null || wellMs === undefined) continue;
+      if (!states().some((known) => known.name === resource && isNeeded(known))) continue;
+      return { resource, code, detail: detail.replace(`${resource}: ${code} `, ''), wellMs };
+    }
+    return null;
   }
 
   stalledAmong(resources: readonly RunResource[]): readonly RunResource[] {
@@ -169,11 +184,11 @@ function stalledAmong(
 ): readonly RunResource[] {
   return resources.filter(
     (resource) =>
-      !resource.unmanaged &&
-      !resource.isOptional &&
-      (health.get(resource.name)?.isStalled || isSlowTakeover(resource)),
+      isNeeded(resource) && (health.get(resource.name)?.isStalled || isSlowTakeover(resource)),
   );
 }
+
+const isNeeded = ({ unmanaged, isOptional }: RunResource): boolean => !unmanaged && !isOptional;
 
 /** The estimates go by resource. They add up, because the applications of a group usually start one after another. */
 export function recoveryOf(

@@ -53,7 +53,12 @@ export class Owner {
       raft: { leader: 'n2' },
       volumes: { mountsAny: false },
       members: { isRemoved: false },
-      detection: { isNewToPeers: () => this.isNewToPeers, isCutOffFromClients: () => false },
+      detection: {
+        isNewToPeers: () => this.isNewToPeers,
+        isCutOffFromClients: () => false,
+        view: () => ({ self: 'n1', hears: {}, nodes: {} }),
+      },
+      reach: { of: () => null },
     });
     this.groups = new LocalGroups(this.node);
     this.#holder = new LeaseHolder(this.node);

@@ -46,6 +46,25 @@ export const LAB_ONLY: readonly Mutant[] = [
     caughtBy: { file: 'test/tools/lab/cases/cases.long.test.ts', test: 'control-planned-moves' },
   },
   {
+    name: 'no-named-starts',
+    file: 'src/owner/run-report.ts',
+    find: '    phase,\n    resource,',
+    replace: '    phase,',
+    breaks: 'the record of an outage has the time of each resource by name',
+    caughtBy: { file: 'test/tools/lab/cases/cases.long.test.ts', test: 'control-outage-parts' },
+  },
+  {
+    name: 'no-suspicions',
+    file: 'src/daemon/owner/suspicion.ts',
+    find: 'node.replica.state.level < RECORD_LEVEL',
+    replace: 'RECORD_LEVEL > 0',
+    breaks: 'unknown time is never counted as served',
+    caughtBy: {
+      file: 'test/tools/lab/cases/cases.long.test.ts',
+      test: 'control-outage-suspicions',
+    },
+  },
+  {
     name: 'no-tickle',
     file: 'src/linux/network/kernel-clients.ts',
     find: 'if (own.length === 0) return;',

@@ -25,7 +25,7 @@ import {
   judge,
 } from '../../../resources/verdict.ts';
 import type { GroupContext, Output } from '../../effects.ts';
-import type { OfKind } from '../../events.ts';
+import type { OfKind, OwnershipEvent } from '../../events.ts';
 import type { Ports } from '../../world.ts';
 import { callAgent, cleaned } from './call-agent.ts';
 import { blamedOn, type Failure, filesystemsBelow, whatIsFull } from './free-space.ts';
@@ -43,7 +43,7 @@ type Watch = OfKind<Output, 'watch'> & {
   /** Each is called when the monitor has answered a question that began later, or when the watch ends. */
   readonly waiting: (() => void)[];
   judgement: Judgement;
-  /** When the monitor last found the resource well, or the watch began. */
+  /** When the monitor last found that the resource works, or the watch began. */
   wellMs: Millis;
   /** When the last stall ended. Infinity: it lasts. */
   stalledUntilMs: Millis;
@@ -56,6 +56,9 @@ type Watch = OfKind<Output, 'watch'> & {
   /** All storage of a group shares one. Null: the resource is no storage. */
   readonly storageClock: StorageClock | null;
 };
+
+/** `isPeriodic`: no news has prompted it. */
+type Question = { readonly askedMs: Millis; readonly isPeriodic: boolean };
 
 /** Jitter shortens an interval by up to this share, so that the monitors do not all run at once. */
 const JITTER = 0.2;
@@ -141,7 +144,7 @@ export class Watcher {
         ? this.#tryProbe(watch)
         : this.#ask(watch, definition));
       this.#reportRecovery(watch, outcome);
-      await this.#judge(watch, outcome, askedMs);
+      await this.#judge(watch, outcome, { askedMs, isPeriodic: askers === 0 });
       for (const tell of waiting.splice(0, askers)) tell();
     }
   }
@@ -191,7 +194,7 @@ export class Watcher {
     return untilLastSlotMs - slotMs * this.#random.below(Math.floor(jitterMs / slotMs) + 1);
   }
 
-  async #judge(watch: Watch, outcome: Outcome, askedMs: Millis): Promise<void> {
+  async #judge(watch: Watch, outcome: Outcome, { askedMs, isPeriodic }: Question): Promise<void> {
     const judgement = judge(watch.definition, watch.judgement.failures, outcome);
     const { verdict, failures } = judgement;
     if (verdict !== 'broken' || failures > 0) this.#reportHealth(watch, outcome, judgement);
@@ -199,8 +202,10 @@ export class Watcher {
       watch.judgement = { verdict: 'suspect', failures: 0 };
     } else if (verdict === 'broken') {
       const often = failures > 1 ? `, ${failures} times in a row` : '';
-      const lastedMs = failures > 0 ? this.#ports.clock.now() - watch.wellMs : 0;
-      this.#reportBroken(watch, { ...outcome, detail: `${outcome.detail}${often}` }, lastedMs);
+      const sinceWellMs = this.#ports.clock.now() - watch.wellMs;
+      const times =
+        failures > 0 ? { lastedMs: sinceWellMs } : isPeriodic ? { uncheckedMs: sinceWellMs } : {};
+      this.#reportBroken(watch, { ...outcome, detail: `${outcome.detail}${often}` }, times);
     }
   }
 
@@ -235,7 +240,10 @@ export class Watcher {
     if (isStalled || wasStalled)
       watch.stalledUntilMs = isStalled ? Infinity : this.#ports.clock.now();
     const after = judgement.verdict === 'well' ? null : outcome;
-    if (after === null) watch.wellMs = this.#ports.clock.now();
+    const isBusy = outcome.code === 'RESOURCE_BUSY';
+    // A warning may last for months, and the resource works meanwhile.
+    if (after === null || (judgement.verdict === 'degraded' && !isBusy))
+      watch.wellMs = this.#ports.clock.now();
     watch.judgement = judgement;
     watch.degraded = after;
     const isSame = before?.code === after?.code && before?.detail === after?.detail;
@@ -246,9 +254,16 @@ export class Watcher {
     const resource = definition.name;
     const code = after === null ? null : String(after.code ?? after.status);
     const detail = after === null ? resource : `${resource}: ${code} ${after.detail}`;
-    const stall = isStalled && { isStalled, lastedMs: this.#ports.clock.now() - watch.wellMs };
+    const lastedMs = this.#ports.clock.now() - watch.wellMs;
+    const stall = isStalled && { isStalled };
     const doubt = judgement.failures > 0 && ({ isSuspect: true } as const);
-    const more = { ...stall, ...doubt, ...(pendingRestart !== undefined && { pendingRestart }) };
+    const time = (stall || doubt || isBusy) && { lastedMs };
+    const more = {
+      ...stall,
+      ...doubt,
+      ...time,
+      ...(pendingRestart !== undefined && { pendingRestart }),
+    };
     this.#ports.post({ kind: 'health', group, epoch, resource, code, detail, ...more });
   }
 
@@ -264,13 +279,19 @@ export class Watcher {
   #reportBroken(
     watch: Watch,
     { code, detail }: Pick<Outcome, 'code' | 'detail'>,
-    lastedMs: Millis = 0,
+    times: Pick<OfKind<OwnershipEvent, 'broken'>, 'lastedMs' | 'uncheckedMs'> = {},
   ): void {
     if (watch.stop.signal.aborted) return;
     end(watch);
     const { definition, context } = watch;
     const { group, epoch, resources } = context;
-    const failure = { resource: definition.name, code: code ?? 'NOT_RUNNING', detail, lastedMs };
+    const failure = {
+      resource: definition.name,
+      code: code ?? 'NOT_RUNNING',
+      detail,
+      lastedMs: 0,
+      ...times,
+    };
     const report = (full: Failure | null): void => {
       if (this.#watches.get(keyOf(group, definition.name)) !== watch) return;
       this.#ports.post({ kind: 'broken', group, epoch, ...blamedOn(full, failure) });

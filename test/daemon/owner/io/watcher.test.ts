@@ -230,3 +230,23 @@ it('questions come at uneven intervals, never later than asked for', async () =>
   expect(new Set(pauses).size).toBeGreaterThan(5);
   expect(Math.max(...pauses)).toBeLessThanOrEqual(200);
 });
+
+describe('for the record of outages, a dead application', () => {
+  const WARNING: Outcome = { status: 190, code: 'APPLICATION_DEGRADED', detail: '' };
+  const diesAfter = (before: Outcome) =>
+    aWatcher({ app: (time) => (elapsedMs(time) < 60_000 ? before : NOT_RUNNING) });
+
+  it.each([OK, WARNING])('counts from the last check, whose status was $status', async (before) => {
+    const { clock, broken } = diesAfter(before);
+    await clock.advance(61_000);
+    const uncheckedMs = expect.toSatisfy((ms: number) => ms > 0 && ms <= 200);
+    expect(broken).toMatchObject([{ lastedMs: 0, uncheckedMs }]);
+  });
+
+  it('counts from now if its agent tells of it', async () => {
+    const { clock, broken, told } = diesAfter(OK);
+    await clock.advance(1_000);
+    told.get('app')?.(NOT_RUNNING);
+    expect(broken).toEqual([expect.not.objectContaining({ uncheckedMs: expect.anything() })]);
+  });
+});
