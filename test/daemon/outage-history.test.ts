@@ -218,3 +218,16 @@ it('it stays unknown, and is no part of the move that ends it', async () => {
   ]);
   expect(outages()[0]?.unknownMs).toBeGreaterThanOrEqual(silentMs);
 });
+
+it('without a pulse, the silence before the end of a lease is unknown', async () => {
+  const { cluster, suffer } = await serving({ nodes: 3, leaseMs: 3_000 });
+  for (const machine of cluster.machines) machine.illness.pings = 'dropped';
+  await cluster.clock.advance(20_000);
+  const { outages } = await suffer(
+    () => cutAll(cluster, true),
+    () => cutAll(cluster, false),
+  );
+  const { knownMs = 0, unknownMs = 0 } = outages.at(-1) ?? {};
+  expect(knownMs).toBeLessThan(DOWN_MS);
+  expect(knownMs + unknownMs).toBeGreaterThanOrEqual(DOWN_MS);
+});

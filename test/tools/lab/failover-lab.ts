@@ -4,6 +4,7 @@
  */
 
 import type { HistoryEntry } from '../../../src/cluster/state.ts';
+import { HISTORY_LIMIT, type HistoryEntry } from '../../../src/cluster/state.ts';
 import type { Timeouts } from '../../../src/cluster/timing.ts';
 import type { ClusterStatus, GroupStatus, Timeline } from '../../../src/operator/api/operator.ts';
 import { Background } from './background.ts';
@@ -214,6 +215,11 @@ export class FailoverLab {
 
   async group(id: number): Promise<GroupStatus | undefined> {
     return (await this.status(id))?.groups.find(({ group }) => group === this.groupName);
+  }
+
+  async history(id: number): Promise<readonly HistoryEntry[]> {
+    const path = `/v1/history?limit=${HISTORY_LIMIT}`;
+    return (await this.ask<readonly HistoryEntry[]>(id, path)) ?? [];
   }
 
   async timelines(id: number): Promise<readonly Timeline[]> {

@@ -4,7 +4,6 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { MINIMUM_LEVEL, RECORD_LEVEL } from '../../../../src/cluster/level.ts';
-import { HISTORY_LIMIT, type HistoryEntry } from '../../../../src/cluster/state.ts';
 import { deriveTimeouts } from '../../../../src/cluster/timing.ts';
 import { assertDefined } from '../../../../src/lib/assert.ts';
 import { messageOf } from '../../../../src/lib/error.ts';
@@ -327,14 +326,12 @@ const NO_PAST: Past = { history: null, outages: null };
 async function pastOf(site: Site, sinceAt: number): Promise<Past> {
   const { lab, all } = site;
   if (lab.kind === 'kernel') return NO_PAST;
-  const askAll = async <T>(path: string) =>
-    (await Promise.all(lab.nodes.map(({ id }) => all.ask<T>(id, path)))).filter(
-      (answer) => answer !== undefined,
-    );
-  const snapshots = await askAll<ClusterSnapshot>('/v1/plan/snapshot');
-  const level = Math.min(...snapshots.map(({ state }) => state.level));
+  const snapshots = await Promise.all(
+    lab.nodes.map(({ id }) => all.ask<ClusterSnapshot>(id, '/v1/plan/snapshot')),
+  );
+  const level = Math.min(...snapshots.map((snapshot) => snapshot?.state.level ?? Infinity));
   if (level < MINIMUM_LEVEL) return NO_PAST;
-  const histories = await askAll<readonly HistoryEntry[]>(`/v1/history?limit=${HISTORY_LIMIT}`);
+  const histories = await Promise.all(lab.nodes.map(({ id }) => all.history(id)));
   const [history = []] = histories.toSorted(
     (a, b) => (b.at(-1)?.index ?? 0) - (a.at(-1)?.index ?? 0),
   );

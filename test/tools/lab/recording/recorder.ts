@@ -174,15 +174,18 @@ export class Recorder {
     this.#assignments.set(epoch, { group, epoch, node: nodeNumber(String(facts['node'])), at });
   }
 
-  /** The timelines are replicated, but a node may lag behind or be away. */
+  /** Only the history has the times on an owner's own clock. It is replicated, but a node may lag behind or be away. */
   async #takeovers(): Promise<readonly Takeover[]> {
     if (this.#disks.length === 0) return [];
-    const answers = await Promise.all(this.#all.lab.nodes.map(({ id }) => this.#all.timelines(id)));
-    const timelines = new Map(answers.flat().map((timeline) => [timeline.epoch, timeline]));
-    return [...timelines.values()].flatMap(({ group, epoch, timings }) => {
+    const answers = await Promise.all(this.#all.lab.nodes.map(({ id }) => this.#all.history(id)));
+    const starts = answers.flat().filter(({ event }) => event === 'serving');
+    const byEpoch = new Map(starts.map((line) => [line.epoch, line]));
+    return [...byEpoch.values()].flatMap(({ group, epoch, timings }) => {
       const fences = timings.filter(({ phase }) => phase === 'fence');
       const ends = fences.map(({ startedMs, durationMs }) => startedMs + durationMs);
-      return ends.length === 0 ? [] : { group, epoch, guestMs: Math.max(...ends) };
+      return group === null || ends.length === 0
+        ? []
+        : { group, epoch, guestMs: Math.max(...ends) };
     });
   }
 }
