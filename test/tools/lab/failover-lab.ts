@@ -3,7 +3,6 @@
  * need. It knows how to ask and how to wait; what must hold is said by whoever uses it.
  */
 
-import type { HistoryEntry } from '../../../src/cluster/state.ts';
 import { HISTORY_LIMIT, type HistoryEntry } from '../../../src/cluster/state.ts';
 import type { Timeouts } from '../../../src/cluster/timing.ts';
 import type { ClusterStatus, GroupStatus, Timeline } from '../../../src/operator/api/operator.ts';
