@@ -14,7 +14,7 @@ import { NODES } from '../../test/tools/demo/embedded-config.ts';
 import { until } from '../../test/tools/lab/kernel/index.ts';
 import { applyEmptyGroups } from '../empty-groups.ts';
 import { processorMs } from '../processor-time.ts';
-import { withPasts } from './filled.ts';
+import { withPast } from './filled.ts';
 
 export type FailoverCosts = {
   /** From the loss until the last group is served. */
@@ -39,9 +39,9 @@ export async function found(cluster: EmbeddedCluster, groups: number): Promise<v
 
 export async function failoverCosts(
   cluster: EmbeddedCluster,
-  records: readonly OutageRecord[],
+  record: OutageRecord,
 ): Promise<FailoverCosts> {
-  const { groups, lastEpoch } = await replaceRecords(cluster, records);
+  const { groups, lastEpoch } = await replaceRecords(cluster, record);
   for (const node of NODES) cluster.startDaemon(node);
   const before = await allServed(cluster, groups, lastEpoch);
   const leader = assertDefined(before.leader, 'a leader');
@@ -90,7 +90,7 @@ function allServed(cluster: EmbeddedCluster, count: number, lastEpoch = 0): Prom
 }
 
 /** All stores get the same snapshot, at the end of the newest log. */
-async function replaceRecords(cluster: EmbeddedCluster, records: readonly OutageRecord[]) {
+async function replaceRecords(cluster: EmbeddedCluster, record: OutageRecord) {
   const { clusterId, dataOf } = cluster.config;
   const stores = NODES.map((node) => ({ directory: join(dataOf(node), 'log'), clusterId, node }));
   // A daemon that was killed holds its lock for a moment.
@@ -102,7 +102,7 @@ async function replaceRecords(cluster: EmbeddedCluster, records: readonly Outage
   const [newest] = surveys.toSorted((a, b) => b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex);
   const { state, lastIndex: index, lastTerm, configuration } = assertDefined(newest, 'a log');
   const meta = { index, term: lastTerm, configuration };
-  const snapshot = { meta, state: encodeState(withPasts(state, records)) };
+  const snapshot = { meta, state: encodeState(withPast(state, record)) };
   const term = 1 + Math.max(...surveys.map((known) => known.term));
   const hardState = { term, votedFor: null, commitIndex: index };
   for (const options of stores) {

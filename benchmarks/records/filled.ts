@@ -20,8 +20,6 @@ const GROUP = 'shop';
 const DAY_MS = 86_400_000;
 /** One failover a day fills the outages, and the sums of those that no longer fit. */
 const DAYS = { empty: 0, full: 400 };
-/** The store compresses blocks of 64 KiB, so no block has a record twice. */
-const DIFFERENT_RECORDS = 16;
 
 const STARTS: readonly (readonly [string, string, ...Phase[]])[] = [
   ['disk', 'disk', 'fence'],
@@ -50,7 +48,8 @@ function startOn(node: string, random: Random): readonly PhaseTiming[] {
 }
 
 /** A cluster whose group `shop` has had a failover on each of these last days. */
-function afterFailovers(days: number, random: Random): ClusterState {
+function afterFailovers(days: number): ClusterState {
+  const random = seededRandom(1);
   let state = applyAll(
     founded,
     { kind: 'set-level', level: FEATURE_LEVEL },
@@ -76,25 +75,19 @@ function afterFailovers(days: number, random: Random): ClusterState {
   return state;
 }
 
-export function recordsOf(filling: Filling): readonly OutageRecord[] {
-  return Array.from({ length: DIFFERENT_RECORDS }, (_, seed) =>
-    assertDefined(recordOf(afterFailovers(DAYS[filling], seededRandom(seed)), GROUP), 'a record'),
-  );
+export function filledRecord(filling: Filling): OutageRecord {
+  return assertDefined(recordOf(afterFailovers(DAYS[filling]), GROUP), 'a record');
 }
 
-/** Each group gets the past of one of these records, and keeps its present. */
-export function withPasts(state: ClusterState, records: readonly OutageRecord[]): ClusterState {
-  let count = 0;
-  const outages = mapValues(state.outages ?? {}, ({ present }) => ({
-    ...structuredClone(assertDefined(records[count++ % records.length], 'a record')),
-    present,
-  }));
-  return { ...state, outages };
+/** Each group gets a copy of this record's past, and keeps its present. */
+export function withPast(state: ClusterState, record: OutageRecord): ClusterState {
+  const copy = ({ present }: OutageRecord) => ({ ...structuredClone(record), present });
+  return { ...state, outages: mapValues(state.outages ?? {}, copy) };
 }
 
 /** Each group has a disk, a file system, an address and three applications. The history is full. */
 export function clusterOf(groups: number): ClusterState {
-  const state = afterFailovers(DAYS.full, seededRandom(0));
+  const state = afterFailovers(DAYS.full);
   const names = Array.from({ length: groups }, (_, at) => `group${at}`);
   const forEach = <T>(value: (name: string) => T) =>
     Object.fromEntries(names.map((name) => [name, structuredClone(value(name))]));

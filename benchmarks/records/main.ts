@@ -12,7 +12,7 @@ import { workspace } from '../../test/e2e/support/workspace.ts';
 import { quantile } from '../quantile.ts';
 import { keepResults } from '../results.ts';
 import { failoverCosts, found } from './failover.ts';
-import { clusterOf, FILLINGS, type Filling, recordsOf, withPasts } from './filled.ts';
+import { clusterOf, FILLINGS, type Filling, filledRecord, withPast } from './filled.ts';
 import { snapshotCosts } from './snapshot.ts';
 
 const { values } = parseArgs({
@@ -27,7 +27,7 @@ const forEachFilling = <T>(make: (filling: Filling) => T) => ({
   empty: make('empty'),
   full: make('full'),
 });
-const records = forEachFilling(recordsOf);
+const records = forEachFilling(filledRecord);
 
 type Costs = Readonly<Record<string, number>>;
 
@@ -50,7 +50,7 @@ async function compare(pairs: number, measure: (filling: Filling) => Promise<Cos
 async function compareSnapshots(pairs: number) {
   using directory = mkdtempDisposableSync(join(tmpdir(), 'holdfast-records-'));
   const cluster = clusterOf(groups);
-  const states = forEachFilling((filling) => withPasts(cluster, records[filling]));
+  const states = forEachFilling((filling) => withPast(cluster, records[filling]));
   let index = 0;
   return await compare(pairs, (filling) =>
     snapshotCosts(states[filling], { directory: join(directory.path, filling), index: ++index }),
@@ -77,5 +77,5 @@ const table = [
   ...(await compareFailovers(Number(values.failovers))),
 ];
 keepResults('records', table, ['groups', 'figure']);
-const recordBytes = Math.min(...records.full.map(({ past }) => bytesOf(past)));
+const recordBytes = bytesOf(records.full.past);
 console.log(JSON.stringify({ recordBytes, records: table }));

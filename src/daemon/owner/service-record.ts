@@ -147,14 +147,15 @@ export function serviceFactsOf(
   const { stalled } = resourceReport;
   const isCutOff = detection.isCutOffFromClients(run.group, now);
   const serves = isUp && !run.suspended && !run.isRepairing && stalled === undefined && !isCutOff;
-  const suspicion = suspicionOf(context, { group: run.group, suspect, leasedUntilMs }, now);
+  const lapsedMs = run.suspended || adoption.isFrozen || leasedUntilMs < now ? leasedUntilMs : null;
+  const suspicion = suspicionOf(context, { group: run.group, suspect, lapsedMs }, now);
   const facts = { serves, hindrance: null, leasedUntilMs, suspicion };
   const because = (kind: CauseKind, detail = ''): ServiceFacts => ({
     ...facts,
     hindrance: { kind, node, detail },
   });
   if (serves) return facts;
-  if (run.suspended || adoption.isFrozen || leasedUntilMs < now) return because('lease');
+  if (lapsedMs !== null) return because('lease');
   if (stalled === 'storage') return because('storage');
   if (stalled !== undefined) return because('network', `it waits for its ${stalled}`);
   if (isCutOff) return because('network');

@@ -17,8 +17,8 @@ type Node = Context<'config' | 'replica' | 'reach' | 'detection'>;
 type Signs = {
   readonly group: GroupId;
   readonly suspect: Suspect | null;
-  /** The last moment at which the lease was valid. */
-  readonly leasedUntilMs: Millis;
+  /** Null: the lease is valid. */
+  readonly lapsedMs: Millis | null;
 };
 
 /** A hello is read up to a round after it has come. */
@@ -27,7 +27,7 @@ export const silenceOf = (rounds: number): Millis => (rounds + 1) * ROUND_MS;
 /** The previous release would record a suspicion as an outage, so there is none while it may be a member. */
 export function suspicionOf(node: Node, signs: Signs, now: Millis): Suspicion | null {
   if (node.replica.state.level < RECORD_LEVEL) return null;
-  const { group, suspect, leasedUntilMs } = signs;
+  const { group, suspect, lapsedMs } = signs;
   const here = { node: node.config.node };
   if (suspect !== null) {
     const { resource, code, detail, wellMs } = suspect;
@@ -40,7 +40,7 @@ export function suspicionOf(node: Node, signs: Signs, now: Millis): Suspicion | 
   });
   if (node.reach.of(group) === 'lost')
     return ofNetwork('neither a peer nor a client reached it', now - silenceOf(SILENT_ROUNDS));
-  const heardMs = leasedUntilMs < now ? silentSinceMs(node, leasedUntilMs, now) : null;
+  const heardMs = lapsedMs === null ? null : silentSinceMs(node, lapsedMs, now);
   return heardMs === null ? null : ofNetwork('it heard no other node', heardMs);
 }
 
@@ -48,12 +48,12 @@ export function suspicionOf(node: Node, signs: Signs, now: Millis): Suspicion | 
  * Without a pulse, a lease runs on after a switch has failed. That switch may have carried the clients too.
  * Null: a peer was heard until shortly before the lease ended.
  */
-function silentSinceMs({ config, detection }: Node, leasedUntilMs: Millis, now: Millis) {
+function silentSinceMs({ config, detection }: Node, lapsedMs: Millis, now: Millis) {
   const { heartbeatMs, leaseMs } = config.timeouts;
   const peers = Object.values(detection.view(now, []).nodes).filter(
     ({ node }) => node !== config.node,
   );
   const heardMs = now - Math.min(...peers.map(({ silentMs }) => silentMs ?? Infinity));
-  if (peers.length === 0 || leasedUntilMs - heardMs < 2 * heartbeatMs) return null;
-  return Math.max(heardMs, leasedUntilMs - leaseMs);
+  if (peers.length === 0 || lapsedMs - heardMs < 2 * heartbeatMs) return null;
+  return Math.max(heardMs, lapsedMs - leaseMs);
 }

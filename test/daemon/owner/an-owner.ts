@@ -1,10 +1,12 @@
 /** The groups and the lease of n1, driven by hand. The test plays the log, the leader, the guardian and the agents. */
+
 import type { Command } from '../../../src/cluster/command.ts';
 import { MINIMUM_LEVEL } from '../../../src/cluster/level.ts';
 import type { ClusterState } from '../../../src/cluster/state.ts';
 import type { Effect } from '../../../src/daemon/effects.ts';
 import { LeaseHolder, type LeaseHolderEvent } from '../../../src/daemon/lease/lease-holder.ts';
 import { LocalGroups } from '../../../src/daemon/owner/local-groups.ts';
+import { forAllMembers } from '../../../src/daemon/raft/outage-dates.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { applyAll, assign, founded } from '../../cluster/a-cluster.ts';
 import { aNode, applied, ofKind, TIMEOUTS, TURN_ENDED } from '../a-node.ts';
@@ -114,8 +116,9 @@ export class Owner {
 
   /** Commits the given commands. Without any, it commits what the node has submitted. */
   commit(...commands: Command[]): void {
-    for (const command of commands.length > 0 ? commands : this.submitted.splice(0)) {
+    for (const given of commands.length > 0 ? commands : this.submitted.splice(0)) {
       const before = this.node.replica.state;
+      const command = forAllMembers(given, before);
       const after = applyAll(before, command);
       this.node.replica.state = after;
       const envelope = { origin: 'n1', incarnation: 7, requestId: 1, command };
