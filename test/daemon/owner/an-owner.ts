@@ -58,7 +58,7 @@ export class Owner {
       detection: {
         isNewToPeers: () => this.isNewToPeers,
         isCutOffFromClients: () => false,
-        view: () => ({ self: 'n1', hears: {}, nodes: {} }),
+        view: () => ({ self: 'n1', hears: [], nodes: {} }),
       },
       reach: { of: () => null },
     });
