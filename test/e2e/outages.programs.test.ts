@@ -165,7 +165,7 @@ test('the ordered restart of a resource is planned', async () => {
   expect((await on(cluster, 'node3', 'restart', GROUP, 'proxy')).status).toBe(EXIT.ok);
   expect(await ended(4)).toMatchObject({
     isPlanned: true,
-    cause: { kind: 'restart', resource: 'proxy' },
+    cause: { kind: 'restart', resource: 'proxy', detail: expect.stringContaining('uid') },
   });
 });
 

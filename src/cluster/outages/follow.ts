@@ -8,10 +8,12 @@
 import { showsDeath } from '../../lib/evidence.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { isPlannedCause } from '../../lib/outage.ts';
+import { shortened } from '../../lib/shortened.ts';
 import type { HistoryEntry } from '../state.ts';
 import { NO_PAST } from './bound.ts';
 import {
   beginOutage,
+  LONGEST_DETAIL,
   stageOf,
   withDecision,
   withPhases,
@@ -29,6 +31,7 @@ export type Happening = HistoryEntry &
   Readonly<{
     atMs: number;
     cause: Cause;
+    by?: string | undefined;
     account?: Account | undefined;
     blockedMs?: Millis | undefined;
   }>;
@@ -75,6 +78,13 @@ export function follow(record: OutageRecord | null, entry: Happening): OutageRec
       return resumed(record, entry);
     case 'last-served':
       return datedLate(record, entry);
+    case 'defined':
+    case 'ordered':
+      if (present.kind === 'down' || entry.by === undefined) return record;
+      return {
+        ...record,
+        present: { ...present, change: { detail: shortened(entry.by, LONGEST_DETAIL) } },
+      };
     case 'mode':
       // An operator takes charge of a group that is down.
       return present.kind === 'down'
@@ -249,8 +259,11 @@ function serving(record: DownRecord, entry: Happening): OutageRecord {
 
 /** An interruption within an epoch. Its entry may come after later ones. */
 function resumed(record: OutageRecord, entry: Happening): OutageRecord {
-  const { atMs, node, epoch, index, cause, account, interruption, unservedMs } = entry;
+  const { atMs, node, epoch, index, account, interruption, unservedMs } = entry;
   if (interruption === undefined || node === null) return record;
+  const { present } = record;
+  const isOrdered = present.kind === 'served' && isPlannedCause(entry.cause);
+  const cause = { ...entry.cause, ...(isOrdered && present.change) };
   const startMs = Math.round(atMs - (unservedMs ?? interruption.lastedMs));
   const endMs = startMs + Math.round(interruption.lastedMs);
   const suspectedMs = startMs - Math.round(account?.suspicion?.durationMs ?? 0);
@@ -260,10 +273,10 @@ function resumed(record: OutageRecord, entry: Happening): OutageRecord {
   // The history joins the oldest interruptions of an epoch, with the service between them.
   const isUnknown = interruption.count > 1;
   const late = { ...outage, knownFromMs: isUnknown ? endMs : startMs, endMs, to: node, index };
-  const { present } = record;
   if (present.kind === 'down') return withInserted(record, late, present.outage.startMs);
   const isNewest = present.epoch <= epoch && present.owner === node;
-  const served = { kind: 'served', owner: node, epoch, sinceMs: endMs } as const;
+  const { isOlder: _, ...known } = present;
+  const served = { ...known, sinceMs: endMs };
   const after = withInserted(record, late, Infinity);
   return isNewest && endMs > present.sinceMs ? { ...after, present: served } : after;
 }

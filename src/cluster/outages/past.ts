@@ -24,7 +24,8 @@ export function withEnded(
 /** Adds an outage that was reported after later ones. It gets the time that the others leave before `untilMs`. */
 export function withInserted(record: OutageRecord, late: EndedOutage, untilMs: number) {
   const { outages } = unpack(record.past);
-  const at = outages.findLastIndex(({ startMs }) => startMs <= late.startMs) + 1;
+  const middleMs = (late.startMs + late.endMs) / 2;
+  const at = outages.findLastIndex(({ startMs }) => startMs <= middleMs) + 1;
   const startMs = Math.max(late.startMs, outages[at - 1]?.endMs ?? record.sinceMs);
   const endMs = Math.min(late.endMs, outages[at]?.startMs ?? untilMs);
   if (endMs < startMs || (endMs === startMs && late.endMs > late.startMs)) return record;

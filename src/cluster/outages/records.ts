@@ -64,8 +64,8 @@ export function withOutagesRecorded(
     return after.outages ? { ...after, outages: without(after.outages, name) } : after;
   if (atMs === undefined) return after;
   // The line has only the first timings of a large group.
-  const { account, blockedMs, timings = [] } = said;
-  const happening = { ...line, atMs, cause: causeOf(line, said), account, blockedMs, timings };
+  const { by, account, blockedMs, timings = [] } = said;
+  const happening = { ...line, atMs, cause: causeOf(line, said), by, account, blockedMs, timings };
   return withRecord(after, name, inMode(follow(recordOf(after, name), happening), group));
 }
 

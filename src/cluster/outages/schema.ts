@@ -101,6 +101,8 @@ const presentSchema = z.discriminatedUnion('kind', [
     isOlder: z.literal(true).optional(),
     /** The operator whose new mode will end the service. The planner's release names only the mode. */
     order: fields({ detail: text }).optional(),
+    /** The operator of the last edit or restart of a resource. The owner's report does not name anybody. */
+    change: fields({ detail: text }).optional(),
   }),
   z.strictObject({
     kind: z.literal('down'),

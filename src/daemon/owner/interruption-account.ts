@@ -48,12 +48,19 @@ export class InterruptionAccount {
     const { startedMs, endedMs } = end;
     const stop = { phase: 'stop', startedMs, durationMs: endedMs - startedMs } as const;
     const start = () =>
-      timingsOf({ node, incarnation: 0 }, { definition, class: classOf(definition) }, end);
+      timingsOf(
+        { node, incarnation: 0 },
+        { definition, class: classOf(definition) },
+        hasFailed ? { ...end, spawnedMs: null } : end,
+      );
     const timings = verb === 'start' ? start() : verb === 'stop' || verb === 'kill' ? [stop] : [];
-    const steps = timings.map(({ phase, startedMs, durationMs }, at): Step => {
-      const failure = hasFailed && at === timings.length - 1 && ({ hasFailed: true } as const);
-      return { phase, resource, startedMs, durationMs, ...failure };
-    });
+    // A start that has failed is one step.
+    const steps = (hasFailed ? timings.slice(0, 1) : timings).map(
+      ({ phase, startedMs, durationMs }): Step => {
+        const failure = hasFailed && ({ hasFailed: true } as const);
+        return { phase, resource, startedMs, durationMs, ...failure };
+      },
+    );
     this.steps = longest([...this.steps, ...steps]);
   }
 

@@ -62,7 +62,7 @@ export function causeText({ kind, node, resource, code, detail }: Cause): string
     case 'restart':
       return `a restart${resource === undefined ? '' : ` of ${resource}`} was ordered${more}`;
     case 'change':
-      return 'an edit restarted a part of it';
+      return `an edit restarted a part of it${more}`;
     case 'shutdown':
       return `the daemon on ${node} ended, and stopped it gracefully`;
     case 'node-lost':
