@@ -180,6 +180,7 @@ test('the availability, a part of its time and the metrics agree with the outage
     planned: 2,
     plannedMs,
     unplanned: 2,
+    possible: 0,
     unplannedMs,
     unknownMs: 0,
   });

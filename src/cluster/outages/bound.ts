@@ -2,16 +2,19 @@
  * Keeps a group's past within its bound. The oldest outages lose their steps and messages first. Then they are summed up
  * by fortnight, so that the availability of a year stays right however often the group fails.
  *
+ * A crash loop must not erase the failover that has caused it. So a few notable outages are the last to go.
+ *
  * Nothing is dropped for its age. A leader whose clock is years ahead would otherwise erase every record.
  */
 import { type Past, pack } from './packing.ts';
 import type { EndedOutage, PackedPast, Sums } from './schema.ts';
-import { added, isFirstStart, NO_SUMS, type Span, sumsOf } from './sums.ts';
+import { added, isFirstStart, isPlanned, NO_SUMS, type Span, sumsOf, YEAR_MS } from './sums.ts';
 
 export const OUTAGE_LIMIT = 100;
 /** Only the newest outage may take a record beyond this. */
 export const PAST_BYTES = 8 * 1_024;
 const UNWATCHED_LIMIT = 24;
+const LONGEST_KEPT = 2;
 const FORTNIGHT_MS = 14 * 86_400_000;
 /** More than a year. */
 const DROPPED_LIMIT = 28;
@@ -19,23 +22,49 @@ const DROPPED_LIMIT = 28;
 export const NO_PAST: PackedPast = pack({ outages: [], unwatched: [], dropped: [] });
 
 export function packWithinBound(whole: Past): PackedPast {
+  const notable = notableIn(whole.outages);
+  const isOrdinary = ({ index }: EndedOutage) => !notable.includes(index);
   let past = whole;
-  while (past.outages.length > OUTAGE_LIMIT) past = withoutOldestOutage(past);
   while (past.unwatched.length > UNWATCHED_LIMIT) past = withoutOldestMaintenance(past);
+  if (past.outages.length > OUTAGE_LIMIT) past = withoutOldest(past, isOrdinary) ?? past;
   for (;;) {
     const packed = pack(past);
-    if (bytesOf(packed) <= PAST_BYTES || past.outages.length <= 1) return packed;
-    past = withoutOldestSteps(past) ?? withoutOldestOutage(past);
+    if (bytesOf(packed) <= PAST_BYTES) return packed;
+    const smaller =
+      lessOf(past, isOrdinary) ?? lessOf(past, (outage) => outage !== past.outages.at(-1));
+    if (smaller === null) return packed;
+    past = smaller;
   }
+}
+
+/** By their `index`: the newest outage, the last takeover, the last failover, and the longest failures of the year. */
+function notableIn(outages: readonly EndedOutage[]): readonly (number | undefined)[] {
+  const newest = outages.at(-1);
+  const sinceMs = (newest?.endMs ?? 0) - YEAR_MS;
+  const failures = outages.filter((outage) => !isPlanned(outage) && outage.endMs > sinceMs);
+  const knownMs = ({ knownFromMs, endMs }: EndedOutage) => endMs - knownFromMs;
+  const isTakeover = ({ takeovers }: EndedOutage) => takeovers > 0;
+  return [
+    newest,
+    outages.findLast(isTakeover),
+    failures.findLast(isTakeover),
+    ...failures.toSorted((a, b) => knownMs(a) - knownMs(b)).slice(-LONGEST_KEPT),
+  ].map((outage) => outage?.index);
+}
+
+type Choice = (outage: EndedOutage) => boolean;
+
+/** Null: nothing of the chosen outages is left. */
+function lessOf(past: Past, mayGo: Choice): Past | null {
+  return withoutOldestSteps(past, mayGo) ?? withoutOldest(past, mayGo);
 }
 
 export function bytesOf({ packed, detail }: PackedPast): number {
   return packed.length + detail.length;
 }
 
-/** Null: only the newest outage has any. */
-function withoutOldestSteps(past: Past): Past | null {
-  const at = past.outages.slice(0, -1).findIndex(({ stages }) => stages.length > 0);
+function withoutOldestSteps(past: Past, mayGo: Choice): Past | null {
+  const at = past.outages.findIndex((outage) => outage.stages.length > 0 && mayGo(outage));
   const outage = past.outages[at];
   if (outage === undefined) return null;
   const { cause, setback } = outage;
@@ -49,9 +78,11 @@ function withoutOldestSteps(past: Past): Past | null {
   return { ...past, outages: past.outages.with(at, brief) };
 }
 
-function withoutOldestOutage(past: Past): Past {
-  const [oldest, ...outages] = past.outages;
-  if (oldest === undefined || isFirstStart(oldest)) return { ...past, outages };
+function withoutOldest(past: Past, mayGo: Choice): Past | null {
+  const oldest = past.outages.find(mayGo);
+  if (oldest === undefined) return null;
+  const outages = past.outages.filter((outage) => outage !== oldest);
+  if (isFirstStart(oldest)) return { ...past, outages };
   return { ...past, outages, dropped: withDropped(past.dropped, oldest, sumsOf(oldest)) };
 }
 

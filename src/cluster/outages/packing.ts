@@ -59,6 +59,7 @@ type SpanRow = [startMs: number, lengthMs: number];
 type SumsRow = [
   planned: number,
   unplanned: number,
+  possible: number,
   plannedMs: number,
   unplannedMs: number,
   unknownMs: number,
@@ -77,9 +78,9 @@ export function pack({ outages, unwatched, dropped }: Past): PackedPast {
     [...packer.names.keys()],
     outageRows,
     unwatched.map(spanRow),
-    dropped.map(({ planned, unplanned, plannedMs, unplannedMs, unknownMs, ...span }) => [
+    dropped.map(({ planned, unplanned, possible, plannedMs, unplannedMs, unknownMs, ...span }) => [
       spanRow(span),
-      [planned, unplanned, plannedMs, unplannedMs, unknownMs],
+      [planned, unplanned, possible, plannedMs, unplannedMs, unknownMs],
     ]),
   ];
   return { packed: encode(rows), detail: packer.details.join('') };
@@ -91,14 +92,17 @@ export function unpack({ packed, detail }: PackedPast): Past {
   return {
     outages: outages.map((row) => unpacker.outage(row)),
     unwatched: unwatched.map(spanOf),
-    dropped: dropped.map(([span, [planned, unplanned, plannedMs, unplannedMs, unknownMs]]) => ({
-      ...spanOf(span),
-      planned,
-      unplanned,
-      plannedMs,
-      unplannedMs,
-      unknownMs,
-    })),
+    dropped: dropped.map(
+      ([span, [planned, unplanned, possible, plannedMs, unplannedMs, unknownMs]]) => ({
+        ...spanOf(span),
+        planned,
+        unplanned,
+        possible,
+        plannedMs,
+        unplannedMs,
+        unknownMs,
+      }),
+    ),
   };
 }
 

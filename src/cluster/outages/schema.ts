@@ -78,6 +78,8 @@ export type EndedOutage = OpenOutage &
 const sumsSchema = fields({
   planned: counter,
   unplanned: counter,
+  /** All their time is unknown. */
+  possible: counter,
   plannedMs: finite,
   unplannedMs: finite,
   unknownMs: finite,

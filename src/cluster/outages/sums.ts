@@ -4,9 +4,12 @@ import type { EndedOutage, OpenOutage, Sums } from './schema.ts';
 
 export type Span = Readonly<{ startMs: number; endMs: number }>;
 
+export const YEAR_MS = 366 * 86_400_000;
+
 export const NO_SUMS: Sums = {
   planned: 0,
   unplanned: 0,
+  possible: 0,
   plannedMs: 0,
   unplannedMs: 0,
   unknownMs: 0,
@@ -32,6 +35,7 @@ export function sumsOf(outage: Omit<EndedOutage, 'to' | 'index'>, within: Span =
   const { startMs, knownFromMs, endMs } = outage;
   const unknownMs = overlapMs({ startMs, endMs: knownFromMs }, within);
   const knownMs = overlapMs({ startMs: knownFromMs, endMs }, within);
+  if (knownFromMs === endMs && startMs < endMs) return { ...NO_SUMS, possible: 1, unknownMs };
   if (isPlanned(outage)) return { ...NO_SUMS, planned: 1, plannedMs: knownMs, unknownMs };
   return { ...NO_SUMS, unplanned: 1, unplannedMs: knownMs, unknownMs };
 }
@@ -41,6 +45,7 @@ export function added(a: Sums, b: Sums, times = 1): Sums {
   return {
     planned: a.planned + times * b.planned,
     unplanned: a.unplanned + times * b.unplanned,
+    possible: a.possible + times * b.possible,
     plannedMs: a.plannedMs + times * b.plannedMs,
     unplannedMs: a.unplannedMs + times * b.unplannedMs,
     unknownMs: a.unknownMs + times * b.unknownMs,

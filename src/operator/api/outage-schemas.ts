@@ -57,6 +57,7 @@ const availability = fields({
   unknownMs: millis,
   planned: counter.describe('the number of outages'),
   unplanned: counter,
+  possible: counter.describe('the outages of which all the time is unknown'),
 }).describe('the four times add up to the time from `sinceMs` to `untilMs`');
 export type Availability = z.infer<typeof availability>;
 

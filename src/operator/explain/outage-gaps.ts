@@ -23,7 +23,7 @@ export function gapSentences(report: OutageReport, askedSinceMs?: number): reado
   }
   const brief = outages.filter(({ parts }) => parts === null).length;
   if (brief > 0)
-    sentences.push(`The record has dropped the parts and messages of the oldest ${brief}.`);
+    sentences.push(`The record has dropped the parts and messages of ${brief} of them.`);
   const maintainedMs = unwatched.reduce(
     (sum, { startMs, endMs }) => sum + Math.min(endMs, untilMs) - Math.max(startMs, sinceMs),
     0,

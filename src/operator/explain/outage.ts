@@ -84,7 +84,7 @@ export function causeText({ kind, node, resource, code, detail }: Cause): string
     case 'blocked':
       return 'no node could take it';
     case 'other':
-      return `${node} did not serve it${more}`;
+      return node === null ? `this node cannot tell${more}` : `${node} did not serve it${more}`;
   }
 }
 

@@ -75,8 +75,8 @@ const WANTED = [
 /** The output of a program says more than these codes do. */
 const OF_PROGRAMS = /^(APPLICATION_|START_TIMED_OUT|RECOVERY_FAILED|STEP_FAILED)/;
 
-/** The outage that has brought the group to its owner is usually among these, however long ago it was. */
-export const OUTAGES_FOR_WHY = { sinceMs: 0, limit: 10 } as const;
+/** The outage that has brought the group to its owner is among these, however long ago it was. */
+export const OUTAGES_FOR_WHY = { sinceMs: 0, limit: 999 } as const;
 
 /** Returns null if there is no such group. `outages` are its newest ones, oldest first. */
 export function whyGroup(

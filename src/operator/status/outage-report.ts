@@ -3,13 +3,12 @@ import { beginOutage, stageOf, withStart } from '../../cluster/outages/course.ts
 import { blocked, firstStart, lastServedMs } from '../../cluster/outages/follow.ts';
 import { unpack } from '../../cluster/outages/packing.ts';
 import type { Cause, OpenOutage, OutageRecord } from '../../cluster/outages/schema.ts';
-import { isFirstStart, isPlanned } from '../../cluster/outages/sums.ts';
+import { isFirstStart, isPlanned, YEAR_MS } from '../../cluster/outages/sums.ts';
 import type { GroupStatus, OutageReport } from '../api/operator.ts';
 import { isBlocked, servesClients } from '../explain/problem-line.ts';
 import { availabilityOf, touches } from './availability.ts';
 import { type KnownOutage, openIn, withParts } from './outages.ts';
 
-const YEAR_MS = 366 * 86_400_000;
 /** An outage that has just ended counts, even if the clock of this node is this far behind the leader's. */
 const CLOCK_SLACK_MS = 60_000;
 
@@ -64,8 +63,8 @@ export function draftReport(
     owner: servesClients(group) ? group.owner : null,
     availability: availabilityOf({ outages, unwatched, dropped }, time),
     outages: listed,
-    dropped: dropped.map(({ startMs, endMs, planned, unplanned }) => {
-      return { startMs, endMs, count: planned + unplanned };
+    dropped: dropped.map(({ startMs, endMs, planned, unplanned, possible }) => {
+      return { startMs, endMs, count: planned + unplanned + possible };
     }),
     unwatched,
   };
@@ -124,8 +123,9 @@ function withPresent(record: OutageRecord | null, seen: Seen): OutageRecord | nu
 
 function presentCause({ group, isQuorate }: Seen, node: string): Cause {
   const { isPlanned, edit, stalled, why } = group;
+  if (!isQuorate) return { kind: 'other', node: null, detail: why };
   if (stalled !== undefined)
     return { kind: stalled === 'storage' ? 'storage' : 'network', node, detail: '' };
-  if (isPlanned && isQuorate) return { kind: edit ? 'change' : 'restart', node, detail: '' };
+  if (isPlanned) return { kind: edit ? 'change' : 'restart', node, detail: '' };
   return { kind: 'other', node, detail: why };
 }

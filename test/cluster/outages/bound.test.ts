@@ -52,7 +52,8 @@ const stormy = crashing(365 * 4, 6 * HOUR_MS);
 it('with four outages a day, the sums of the year stay right, and the answer says what is gone', () => {
   const report = stormy.report(YEAR_MS + 1_000);
   expect(bytesOf(pastOf(stormy))).toBeLessThanOrEqual(PAST_BYTES);
-  expect(report.outages).toHaveLength(OUTAGE_LIMIT);
+  // The first start has a place too, because it is the last takeover.
+  expect(report.outages).toHaveLength(OUTAGE_LIMIT - 1);
   expect(report.outages.at(-1)).toMatchObject({
     cause: { detail: SECRET },
     parts: expect.any(Array),
@@ -69,9 +70,9 @@ it('with four outages a day, the sums of the year stay right, and the answer say
   });
   expect(gapSentences(report)).toEqual([
     expect.stringMatching(
-      /^1360 outages up to .* no longer fit into its record. Their time still counts.$/,
+      /^1361 outages up to .* no longer fit into its record. Their time still counts.$/,
     ),
-    expect.stringMatching(/dropped the parts and messages of the oldest \d\d/),
+    expect.stringMatching(/dropped the parts and messages of \d\d of them/),
   ]);
 });
 
@@ -97,6 +98,27 @@ it('no time shows more service than there was, and its four shares add up', () =
       expect(unplannedMs + unknownMs).toBeGreaterThanOrEqual(downMs);
     }),
   );
+});
+
+it('a crash loop erases neither the failover that has caused it, nor the worst outage of the year', () => {
+  const cluster = DatedCluster.serving()
+    .resume(90_000, 60_000)
+    .failOver(100_000, 'n2', 100)
+    .serve(100_200);
+  for (let at = 1; at <= 500; at++) cluster.resume(200_000 + at * 10_000, 2_000);
+  const [worst, failover] = cluster.report(DAY_MS).outages;
+  expect(worst).toMatchObject({ knownMs: 60_000, parts: expect.any(Array) });
+  expect(failover).toMatchObject({
+    knownMs: 300,
+    cause: { detail: 'dark' },
+    parts: expect.any(Array),
+  });
+});
+
+it('an outage of which no moment is certain counts as neither planned nor unplanned', () => {
+  const asked = { isQuorate: false, status: { served: false, unservedMs: 2_000 } };
+  const { availability } = DatedCluster.serving().report(9_000, asked);
+  expect(availability).toMatchObject({ unplanned: 0, possible: 1, unknownMs: 2_000 });
 });
 
 it('the longest names do not take a record beyond its bound', () => {

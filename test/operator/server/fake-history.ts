@@ -84,6 +84,7 @@ export const REPORT: OutageReport = {
     unknownMs: 0,
     planned: 0,
     unplanned: 1,
+    possible: 0,
   },
   outages: [OUTAGE],
   omitted: 0,

@@ -78,6 +78,7 @@ export const reportOf = (...outages: readonly Outage[]): OutageReport => ({
     unknownMs: 0,
     planned: 0,
     unplanned: 0,
+    possible: 0,
   },
   outages,
   omitted: 0,
