@@ -98,7 +98,6 @@ const describedResources = onceForEach(({ resources }: GroupDefinition) => {
 /** What this node knows of each group, by name. */
 type GroupFacts = SeenGroups & {
   readonly now: Millis;
-  readonly wallMs: Millis;
   readonly agents: Runtime['agents'];
   readonly noQuorum: string;
   readonly past: ReturnType<typeof pastIn>;

@@ -33,6 +33,7 @@ export type SeenGroups = {
   readonly driver: NodeContext;
   /** With this node in it (`withSelf`). */
   readonly view: View;
+  readonly wallMs: Millis;
   /** Of the leader; empty on any other node. */
   readonly waiting: ReadonlyMap<GroupId, Waiting>;
   /** From `waitTimesOf`. */
@@ -212,10 +213,11 @@ export function isAdopting(
   return isRestarting && !wasRepaired(driver, group);
 }
 
-function isUp({ view, driver }: SeenGroups, group: GroupState): boolean {
+function isUp({ view, driver, wallMs }: SeenGroups, group: GroupState): boolean {
   const { phase, owner } = group;
   const { state, resources } = ownersReport(view, group) ?? {};
   if (state === 'serving' || isAdopting({ view, driver }, group)) return true;
+  if (state === 'starting' && hasJustResumed(driver, group, wallMs)) return true;
   // A restart in place keeps the committed phase, but its stop may take minutes, and its recovery hours.
   if (state === 'starting' && (resources?.note !== undefined || isAnyStopping(resources)))
     return false;
@@ -228,6 +230,20 @@ function isUp({ view, driver }: SeenGroups, group: GroupState): boolean {
   const isHostUp = seen?.proofOfDeath === true || seen?.isStarting === true;
   const isRestarting = isHostUp && extensionOf(driver.replica.state, group) !== null;
   return phase === 'serving' && (isEarly || isHeardElsewhere || isRestarting);
+}
+
+/** The owner's heartbeat with the same news follows a commit within this time. */
+const LATE_HEARTBEAT_MS: Millis = 1_000;
+const CHANGES_IN_PLACE = ['resumed', 'repair', 'ordered', 'defined'];
+
+/** The log has the end of an ordered interruption, and nothing has interrupted the group since. */
+function hasJustResumed({ replica }: NodeContext, group: GroupState, wallMs: Millis): boolean {
+  if (group.phase !== 'serving') return false;
+  const last = replica.state.history.findLast(
+    (line) => line.group === group.definition.group && CHANGES_IN_PLACE.includes(line.event),
+  );
+  const isRecent = Math.abs(wallMs - (last?.atMs ?? Infinity)) < LATE_HEARTBEAT_MS;
+  return isRecent && last?.epoch === group.epoch && last.interruption?.isPlanned === true;
 }
 
 /** After a repair, an edit or a restart of a resource, a report of a start is no late heartbeat from the takeover. */

@@ -147,3 +147,17 @@ it('a move that kills holders of the file system names them, and does not say "c
   );
   expect(JSON.stringify(why())).toContain(detail);
 });
+
+it("the restart of a resource is planned to its end, although the log tells of that end before the owner's heartbeat", async () => {
+  const { resources = [] } = state().groups['g']?.definition ?? {};
+  const resource = resources.find(({ type }) => type === 'application')?.name ?? '';
+  order({ kind: 'order-resource', group: 'g', resource, verb: 'restart', ...BY });
+  const marks = new Set<boolean | undefined>();
+  for (let step = 0; step < 400; step += 1) {
+    await cluster.clock.advance(5);
+    for (const { level, isPlanned } of status().verdict.dangers)
+      if (level === 'critical') marks.add(isPlanned);
+  }
+  expect([...marks]).toEqual([true]);
+  expect(status().groups[0]?.served).toBe(true);
+});
