@@ -34,7 +34,7 @@ export function chartsView(
         class: 'parts',
         tabindex: '0',
         role: 'group',
-        'aria-label': `Parts of the chart of ${name}`,
+        'aria-label': `Measured times of ${name}`,
       },
       h('table', { class: 'chart' }, ...byNode(bars).map((run) => runView(run, endMs))),
     ),
