@@ -66,7 +66,7 @@ export async function operatorsStage() {
 
   const enter = async (page: Page, name: keyof typeof passwords = 'ada'): Promise<void> => {
     await signIn(page, name, passwords[name]);
-    await page.getByRole('heading', { name: 'Groups' }).waitFor();
+    await textWith(page, 'main', /^Groups$/m);
   };
 
   const running = started.move();
@@ -80,6 +80,8 @@ export async function operatorsStage() {
       const app = {
         name: 'app',
         type: 'application',
+        // A slow stop must last until the test ends it.
+        'stop-timeout': '10min',
         command: { 'per-node': Object.fromEntries(commands) },
         environment: { [MARK]: place, PLACE: place, MODE: 'good' },
       };
