@@ -368,15 +368,21 @@ const FOR_PEOPLE: readonly string[] = [
   'operator/status/served-since.ts',
   'cluster/history.ts',
   'cluster/state.ts',
+  'cluster/outages/records.ts',
   'daemon/raft/replica.ts',
   'daemon/effects.ts',
   'operator/status/questions.ts',
   'operator/orders/stale-changes.ts',
   'operator/status/derived-questions.ts',
   'operator/status/newest-entries.ts',
-  ...['observe', 'group-status', 'volume-status', 'why-not-served'].map(
-    (name) => `operator/status/${name}.ts`,
-  ),
+  ...[
+    'observe',
+    'history-lines',
+    'timelines',
+    'group-status',
+    'volume-status',
+    'why-not-served',
+  ].map((name) => `operator/status/${name}.ts`),
 ];
 
 function historyProblems({ path, text }: Source): string[] {

@@ -1,4 +1,6 @@
-/** The routes that read the record of outages. Each reads that of one group, so its cost does not grow with the cluster. */
+/**
+ * The routes that read the record of outages. Each reads that of one group, so its cost does not grow with the cluster.
+ */
 import { OUTAGE_LIMIT } from '../cluster/outages/bound.ts';
 import { HoldfastError } from '../lib/error.ts';
 import type { Answer, OutageReport } from '../operator/api/operator.ts';

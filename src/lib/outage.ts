@@ -1,6 +1,6 @@
 /**
- * The vocabulary of an outage. It is here because the dashboard cannot load `cluster/`. Stored records hold positions in
- * these lists, so add new words at the end.
+ * The vocabulary of an outage. It is here because the dashboard cannot load `cluster/`. Stored records hold positions
+ * in these lists, so add new words at the end.
  */
 
 /** Why a group stopped serving, or why it did not come back at the first try. */

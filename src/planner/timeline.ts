@@ -1,5 +1,6 @@
 /**
- * Adds the phases of a takeover up (src/README.md, "Phases of a failover"), and finds the recoveries of volumes in the history.
+ * Adds the phases of a takeover up (src/README.md, "Phases of a failover"), and finds the recoveries of volumes in the
+ * history.
  *
  * Clocks of two nodes are never subtracted. The total adds up, for each clock, the time from its first to its last
  * timing. So parallel phases count once, and the commit's way from the leader to the owner is not included.

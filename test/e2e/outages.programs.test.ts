@@ -1,4 +1,6 @@
-/** The morning after: what real daemons tell about the outages of a group with a database, an application and a proxy. */
+/**
+ * The morning after: what real daemons tell about the outages of a group with a database, an application and a proxy.
+ */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';

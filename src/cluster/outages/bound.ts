@@ -1,6 +1,6 @@
 /**
- * Keeps a group's past within its bound. The oldest outages lose their steps and messages first. Then they are summed up
- * by fortnight, so that the availability of a year stays right however often the group fails.
+ * Keeps a group's past within its bound. The oldest outages lose their steps and messages first. Then they are summed
+ * up by fortnight, so that the availability of a year stays right however often the group fails.
  *
  * A crash loop must not erase the failover that has caused it. So a few notable outages are the last to go.
  *

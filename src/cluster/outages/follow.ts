@@ -2,8 +2,8 @@
  * Follows the entries about one group, and writes its outages: `served <-> down`.
  *
  * An outage counts from the last moment at which the group is known to have served. The entry that ends a service says
- * when that was (`unservedMs`). If its proposer did not know, another node may add it (`last-served`). If none does, the
- * outage began at an *unknown* time between the leader's last `still-served` and that entry.
+ * when that was (`unservedMs`). If its proposer did not know, another node may add it (`last-served`). If none does,
+ * the outage began at an *unknown* time between the leader's last `still-served` and that entry.
  */
 import { showsDeath } from '../../lib/evidence.ts';
 import type { Millis } from '../../lib/ids.ts';
@@ -128,8 +128,8 @@ export function lastServedMs(
 }
 
 /**
- * After an ordinary release, the owner still serves. An assignment of release 0.2.0 says how long the detection took. Any
- * other entry lacks its date because the cluster was recovered or restored, so nothing is known.
+ * After an ordinary release, the owner still serves. An assignment of release 0.2.0 says how long the detection took.
+ * Any other entry lacks its date because the cluster was recovered or restored, so nothing is known.
  */
 function undatedMs({ event, timings }: Happening): Millis | null {
   if (event === 'released') return 0;

@@ -2,8 +2,8 @@
  * A group's ended outages as bytes. Each snapshot checks and encodes every field of the state, and a hundred outages
  * would have more fields than all the rest of their group. As bytes, they cost one copy.
  *
- * The bytes are MessagePack: rows of numbers, in which a name is a position in a list of names. This is stored data, so a
- * new field goes to the end of its row.
+ * The bytes are MessagePack: rows of numbers, in which a name is a position in a list of names. This is stored data, so
+ * a new field goes to the end of its row.
  */
 import { decode, encode } from '../../lib/codec.ts';
 import { CAUSE_KINDS, STAGE_KINDS } from '../../lib/outage.ts';

@@ -1,6 +1,6 @@
 /**
- * The record of a group's outages, as the replicated state stores it. All times are on the leader's wall clock, in whole
- * milliseconds since 1970.
+ * The record of a group's outages, as the replicated state stores it. All times are on the leader's wall clock, in
+ * whole milliseconds since 1970.
  */
 import { z } from 'zod';
 import { CAUSE_KINDS, STAGE_KINDS } from '../../lib/outage.ts';

@@ -1,6 +1,6 @@
 /**
- * Collects what only the owner knows while its group is down: why, and how long each resource takes to stop and to start.
- * The next `stopped` or `resumed` carries it to the record of the outage (`cluster/outages/`).
+ * Collects what only the owner knows while its group is down: why, and how long each resource takes to stop and to
+ * start. The next `stopped` or `resumed` carries it to the record of the outage (`cluster/outages/`).
  */
 import { clipped } from '../../cluster/apply/result.ts';
 import { criticalIn } from '../../cluster/critical.ts';

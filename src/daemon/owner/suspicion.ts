@@ -1,6 +1,6 @@
 /**
- * Finds the times in which an owner cannot tell whether its clients are served. Slow is not dead, so the owner does nothing
- * about them. But the record of outages must not count them as served.
+ * Finds the times in which an owner cannot tell whether its clients are served. Slow is not dead, so the owner does
+ * nothing about them. But the record of outages must not count them as served.
  */
 import { clipped } from '../../cluster/apply/result.ts';
 import { RECORD_LEVEL } from '../../cluster/level.ts';

@@ -1,4 +1,6 @@
-/** The times for which the page may ask for a group's outages. The server takes no other, so browsers can share answers. */
+/**
+ * The times for which the page may ask for a group's outages. The server takes no other, so browsers can share answers.
+ */
 import type { Outage, OutageReport } from '../../operator/api/operator.ts';
 
 const DAY_MS = 86_400_000;

@@ -1,6 +1,6 @@
 /**
- * Holds the records of the groups and volumes that the page shows now. A thousand full records are megabytes, so each is
- * loaded when it comes into sight, and again only when its own group has changed.
+ * Holds the records of the groups and volumes that the page shows now. A thousand full records are megabytes, so each
+ * is loaded when it comes into sight, and again only when its own group has changed.
  */
 import { messageOf } from '../../lib/error.ts';
 import type { GroupStatus, OutageReport, Timeline } from '../../operator/api/operator.ts';

@@ -1,4 +1,7 @@
-/** The parts of an outage or of a volume's recovery, as a table with bars. Unlike a scaled picture, it stays readable on a phone. */
+/**
+ * The parts of an outage or of a volume's recovery, as a table with bars. Unlike a scaled picture, it stays readable on
+ * a phone.
+ */
 
 import { durationText } from '../../lib/duration.ts';
 import {
@@ -11,7 +14,9 @@ import { type Child, h, quiet } from './dom.ts';
 
 export type Charted = Readonly<{ key: string; label: string; chart(): TimelineChart }>;
 
-/** `all` belong to the group or volume `name`, oldest first. Shows the newest one unless `chosen` is the key of another. */
+/**
+ * `all` belong to the group or volume `name`, oldest first. Shows the newest one unless `chosen` is the key of another.
+ */
 export function chartsView(
   name: string,
   all: readonly Charted[],

@@ -9,7 +9,10 @@ export function droppedText({ droppedBeforeMs }: Facts['history']): string {
   return `The history has dropped its entries before ${localTime(droppedBeforeMs)}.`;
 }
 
-/** `group` may name a volume, and is null for the whole cluster. The chart shows the phases, and "Why" shows the evidence. */
+/**
+ * `group` may name a volume, and is null for the whole cluster. The chart shows the phases, and "Why" shows the
+ * evidence.
+ */
 export function historyView(history: Facts['history'], group: string | null): Child {
   const own = history.data.filter(
     (entry) => group === null || (entry.volume ?? entry.group) === group,

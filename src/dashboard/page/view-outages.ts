@@ -1,4 +1,7 @@
-/** What an open group shows of its record: the figures and the list of `holdfast history --outages`, and a chart of each outage. */
+/**
+ * What an open group shows of its record: the figures and the list of `holdfast history --outages`, and a chart of each
+ * outage.
+ */
 import { durationText } from '../../lib/duration.ts';
 import type { Outage, OutageSummary } from '../../operator/api/operator.ts';
 import { outageChart } from '../../operator/explain/chart/timeline-chart.ts';

@@ -12,10 +12,15 @@ import { lengthSoFar, toneOfOutage } from './view-outages.ts';
 /** `owners.css` has this many tints. */
 const TINTS = 4;
 const LISTED_OUTAGES = 3;
-/** The page always has the records of so many groups. They decide the axis, so that it stays as it is during a scroll. */
+/**
+ * The page always has the records of so many groups. They decide the axis, so that it stays as it is during a scroll.
+ */
 const LEADING_GROUPS = 20;
 
-/** On the clock of the node, because the browser's may differ. `factsMs`: the time of the facts. The axis goes on to `nowMs`. */
+/**
+ * On the clock of the node, because the browser's may differ. `factsMs`: the time of the facts. The axis goes on to
+ * `nowMs`.
+ */
 type Scale = Readonly<{ startMs: number; factsMs: number; nowMs: number }>;
 
 const leadingGroups = ({ status }: Facts): readonly string[] =>

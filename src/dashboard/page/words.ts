@@ -44,7 +44,10 @@ export function unknownNamesText({ groups, volumes = [] }: ClusterStatus, user: 
   const known = [...groups.map(({ group }) => group), ...volumes.map(({ volume }) => volume)];
   const names = unknownNames(user, known);
   if (names.length === 0) return '';
-  return `Your account has a role for ${names.join(', ')}, but the cluster has no such group. An administrator can correct that with holdfast dashboard account.`;
+  return (
+    `Your account has a role for ${names.join(', ')}, but the cluster has no such group. ` +
+    'An administrator can correct that with holdfast dashboard account.'
+  );
 }
 
 function subjectsText(alerts: readonly Alert[]): string {

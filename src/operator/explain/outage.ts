@@ -1,4 +1,6 @@
-/** An outage and an availability in words. The command line, `why`, the notifications and the dashboard all use these. */
+/**
+ * An outage and an availability in words. The command line, `why`, the notifications and the dashboard all use these.
+ */
 import type { Cause } from '../../cluster/outages/schema.ts';
 import { durationText } from '../../lib/duration.ts';
 import type { Availability, OutagePart, OutageSummary } from '../api/operator.ts';

@@ -94,7 +94,9 @@ function stillServes({ present }: OutageRecord, { group }: Seen): boolean {
   return isPlanned(outage) && outage.takeovers === 0 && stageOf(outage) === 'stop';
 }
 
-/** The log has no entry while a group is interrupted within its epoch, while the nodes refuse it, or without a majority. */
+/**
+ * The log has no entry while a group is interrupted within its epoch, while the nodes refuse it, or without a majority.
+ */
 function withPresent(record: OutageRecord | null, seen: Seen): OutageRecord | null {
   const { group, isQuorate, nowMs } = seen;
   const isRefused = isQuorate && isBlocked(group);

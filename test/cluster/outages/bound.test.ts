@@ -76,9 +76,9 @@ it('with four outages a day, the sums of the year stay right, and the answer say
   ]);
 });
 
-it('no time shows more service than there was, and its four shares add up', () => {
+it('no time shows more service than there was, and its four shares add up', async () => {
   const moment = fc.integer({ min: 1_000, max: YEAR_MS });
-  fc.assert(
+  await fc.assert(
     fc.property(moment, moment, (a, b) => {
       const [sinceMs, untilMs] = [Math.min(a, b), Math.max(a, b)];
       const { servedMs, plannedMs, unplannedMs, unknownMs } = stormy.report(2 * YEAR_MS, {

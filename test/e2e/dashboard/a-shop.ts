@@ -1,4 +1,6 @@
-/** A group with a database, an application and a proxy. Each is slow to start and to stop, so a page sees every step. */
+/**
+ * A group with a database, an application and a proxy. Each is slow to start and to stop, so a page sees every step.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EmbeddedCluster } from '../../tools/demo/embedded-cluster.ts';

@@ -1,4 +1,7 @@
-/** A team's dashboard on real daemons when it has nothing to show: a mistyped role, no daemon, no majority. One scenario. */
+/**
+ * A team's dashboard on real daemons when it has nothing to show: a mistyped role, no daemon, no majority. One
+ * scenario.
+ */
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type { EmbeddedCluster } from '../../tools/demo/embedded-cluster.ts';

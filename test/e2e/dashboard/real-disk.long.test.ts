@@ -1,4 +1,7 @@
-/** A team's dashboards on the nodes of the native laboratory. The browser and a writing client are on the public network. */
+/**
+ * A team's dashboards on the nodes of the native laboratory. The browser and a writing client are on the public
+ * network.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';

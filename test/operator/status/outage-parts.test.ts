@@ -26,7 +26,8 @@ it('of steps that overlap, the one that ends last gets the common time', () => {
   const stages = [...begun.stages, { kind: 'takeover', atMs: 90 } as const];
   const parts = partsOf({ ...begun, stages, steps }, 4_305) ?? [];
   expect(partsText(parts)).toBe(
-    'waiting with the old owner 90 ms, waiting for lease and commits 15 ms, db 3.7 s, ip 0 ms, app 100 ms, proxy 400 ms',
+    'waiting with the old owner 90 ms, waiting for lease and commits 15 ms, ' +
+      'db 3.7 s, ip 0 ms, app 100 ms, proxy 400 ms',
   );
   expect(parts.find(({ resource }) => resource === 'app')).toMatchObject({
     offsetMs: 3_800,
@@ -34,7 +35,7 @@ it('of steps that overlap, the one that ends last gets the common time', () => {
   });
 });
 
-it('the parts add up to the whole, wherever the clocks have put the steps and the stages', () => {
+it('the parts add up to the whole, wherever the clocks have put the steps and the stages', async () => {
   const ms = fc.integer({ min: -500, max: 5_000 });
   const steps = fc.array(
     fc.tuple(ms, fc.nat(2_000)).map(([atMs, length]) => step('app', atMs, length)),
@@ -42,7 +43,7 @@ it('the parts add up to the whole, wherever the clocks have put the steps and th
   const stages = fc.array(fc.record({ kind: fc.constantFrom(...STAGE_KINDS), atMs: ms }), {
     minLength: 1,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       steps,
       stages,

@@ -148,7 +148,7 @@ it('a move that kills holders of the file system names them, and does not say "c
   expect(JSON.stringify(why())).toContain(detail);
 });
 
-it("the restart of a resource is planned to its end, although the log tells of that end before the owner's heartbeat", async () => {
+it('the restart of a resource is planned to its end, which the log tells before the heartbeat', async () => {
   const { resources = [] } = state().groups['g']?.definition ?? {};
   const resource = resources.find(({ type }) => type === 'application')?.name ?? '';
   order({ kind: 'order-resource', group: 'g', resource, verb: 'restart', ...BY });

@@ -1,6 +1,6 @@
 /**
- * A group with three applications has a record of each outage that its clients see. Each case knows what it has done, so it
- * excuses less than the checker `outages`: only the polling interval of the clients.
+ * A group with three applications has a record of each outage that its clients see. Each case knows what it has done,
+ * so it excuses less than the checker `outages`: only the polling interval of the clients.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { CauseKind } from '../../../../src/lib/outage.ts';
@@ -66,7 +66,7 @@ const recorded =
     );
     const longest = pauses.reduce((a, b) => (b.untilAt - b.fromAt > a.untilAt - a.fromAt ? b : a));
     const lackingMs = uncoveredMs(longest, unservedIn(report));
-    const lacks = `the clients waited ${longest.untilAt - longest.fromAt} ms, and the record lacks ${lackingMs} ms of that`;
+    const lacks = `the record lacks ${lackingMs} of the ${longest.untilAt - longest.fromAt} ms that clients waited`;
     round.say(lacks);
     if (lackingMs > POLLING_MS) round.findings.timing.push(lacks);
   };

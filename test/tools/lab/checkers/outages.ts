@@ -1,6 +1,7 @@
 /**
- * The record of outages is complete and true. It covers each pause in the acknowledgements of a group's clients, apart from
- * their polling interval and the times in `unseen.ts`. It may cover more, because it counts from the last known service.
+ * The record of outages is complete and true. It covers each pause in the acknowledgements of a group's clients, apart
+ * from their polling interval and the times in `unseen.ts`. It may cover more, because it counts from the last known
+ * service.
  */
 import type { Outage, OutageReport } from '../../../../src/operator/api/operator.ts';
 import { assignmentsOf, type RoundRecord, type WatchedGroup } from '../recording/record.ts';
