@@ -33,16 +33,7 @@ export function chartsView(
   return [
     h('select', { name, 'data-choice': 'chart', 'aria-label': `Chart of ${name}` }, ...options),
     h('p', { class: 'total' }, h('b', {}, total), ' ', quiet(note)),
-    h(
-      'div',
-      {
-        class: 'parts',
-        tabindex: '0',
-        role: 'group',
-        'aria-label': `Measured times of ${name}`,
-      },
-      h('table', { class: 'chart' }, ...byNode(bars).map((run) => runView(run, endMs))),
-    ),
+    h('table', { class: 'chart' }, ...byNode(bars).map((run) => runView(run, endMs))),
   ];
 }
 

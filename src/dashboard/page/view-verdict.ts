@@ -1,7 +1,7 @@
 /** The first three answers: is everything served, are there alerts, and what happened last. */
 import type { HistoryEntry } from '../../cluster/state.ts';
 import { isGiveBack } from '../../lib/give-back.ts';
-import type { Alert } from '../../operator/api/operator.ts';
+import type { Alert, OutageSummary } from '../../operator/api/operator.ts';
 import { entryText, localTime } from '../../operator/explain/entry.ts';
 import {
   causesText,
@@ -108,7 +108,11 @@ export function lastView({ history }: Facts): readonly Child[] {
   const when = atMs === undefined ? `#${entry.index}` : localTime(atMs);
   const line = (text: string) => h('p', {}, `${group === null ? '' : `${group}: `}${text}`);
   if (outage !== undefined) {
-    const details = isFirstStart(outage) ? '' : ` · ${outagePhrase(outage)}: ${causesText(outage)}`;
+    // The group's list of outages has the messages.
+    const brief = (cause: OutageSummary['cause']) => ({ ...cause, detail: '' });
+    const setback = outage.setback && brief(outage.setback);
+    const causes = causesText({ ...outage, cause: brief(outage.cause), setback });
+    const details = isFirstStart(outage) ? '' : ` · ${outagePhrase(outage)}: ${causes}`;
     return [line(outageName(outage)), quiet(`${when}${details}`)];
   }
   if (event === 'assigned') return [line(`${entry.node} began to start it`), quiet(when)];
