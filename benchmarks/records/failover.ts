@@ -31,7 +31,7 @@ const WAIT = { limitMs: 180_000, intervalMs: 500 };
 /** The daemons are off afterwards. */
 export async function found(cluster: EmbeddedCluster, groups: number): Promise<void> {
   await cluster.start();
-  await cluster.whole(...NODES);
+  await allServed(cluster, 1);
   await applyEmptyGroups(cluster, NODES[0], groups - 1);
   await allServed(cluster, groups);
   for (const node of NODES) cluster.powerOff(node);

@@ -10,6 +10,8 @@ export type SnapshotCosts = {
   readonly encodeMs: number;
   /** The same, and the synced write. */
   readonly snapshotMs: number;
+  /** The same, as CPU time of all threads. A busy host changes it less. */
+  readonly snapshotCpuMs: number;
   /** The read from the store, the decoding and the check. */
   readonly restoreMs: number;
   readonly snapshotKb: number;
@@ -25,16 +27,19 @@ export async function snapshotCosts(
     const hardState = { term: 1, votedFor: null, commitIndex: index };
     await store.append({ mark: index, hardState, entries: [], snapshot: null });
     const configuration = { voters: ['n1'], outgoing: [], learners: [] };
+    const usedBefore = process.cpuUsage();
     const beganMs = performance.now();
     const bytes = encodeState(state);
     const encodedMs = performance.now();
     await store.compact({ index, term: 1, configuration }, bytes);
     const writtenMs = performance.now();
+    const { user, system } = process.cpuUsage(usedBefore);
     const { snapshot } = await store.load();
     readable(decodeState(assertDefined(snapshot, 'a snapshot').state), index);
     return {
       encodeMs: encodedMs - beganMs,
       snapshotMs: writtenMs - beganMs,
+      snapshotCpuMs: (user + system) / 1_000,
       restoreMs: performance.now() - writtenMs,
       snapshotKb: bytes.length / 1_000,
     };

@@ -7,6 +7,7 @@
  *   bounds           first and last index, so that lost entries are noticed
  *   snapshot/meta    what the state machine was saved at, and its bytes
  *   snapshot/state
+ *   snapshot/file    in place of large bytes: the name of their file (`snapshot-file.ts`)
  *   entry/<16 hex digits>
  *
  * The store refuses damaged data and repairs nothing: a node with half of its log could vote twice.
@@ -38,6 +39,13 @@ import { noteDurableLengths } from './durable-length.ts';
 import { isDiskFull, LogReserve, type LogReserveOptions, releaseReserve } from './log-reserve.ts';
 import { type Database, openDatabase } from './open-database.ts';
 import { seal, sealBytes, unseal, unsealBytes } from './record.ts';
+import {
+  keepOnly,
+  readSnapshotFile,
+  type SnapshotFile,
+  snapshotFileOf,
+  writeSnapshotFile,
+} from './snapshot-file.ts';
 
 /** The previous release refuses a directory that names a lower format, so no upgrade could be taken back. */
 const LEAST_FORMAT = 2;
@@ -47,6 +55,7 @@ const HARD_STATE = 'hard-state';
 const BOUNDS = 'bounds';
 const SNAPSHOT_META = 'snapshot/meta';
 const SNAPSHOT_STATE = 'snapshot/state';
+const SNAPSHOT_FILE = 'snapshot/file';
 const ENTRY = 'entry/';
 /** The next character after the slash: the end of all entry keys. */
 const ENTRY_END = 'entry0';
@@ -61,6 +70,9 @@ type Bounds = z.infer<typeof boundsSchema>;
 type Operation =
   | { readonly type: 'put'; readonly key: string; readonly value: Uint8Array }
   | { readonly type: 'del'; readonly key: string };
+
+/** `file` null: its bytes are in the batch. */
+type NewSnapshot = { readonly file: SnapshotFile | null };
 
 export type LevelLogStoreOptions = {
   readonly directory: string;
@@ -84,6 +96,10 @@ export class LevelLogStore implements LogStore {
   #neededFormats: DataFormats;
   /** What the next batch will hold; it is written when the present one has ended. */
   #gathered: Operation[] = [];
+  /** The last snapshot in `#gathered`. */
+  #gatheredSnapshot: NewSnapshot | null = null;
+  /** The snapshot in the newest durable batch. Null: that batch had none. */
+  #writtenSnapshot: NewSnapshot | null = null;
   #next: Promise<void> | null = null;
   /** The end of the queue of batches and notes, which never overlap. Never rejects. */
   #present: Promise<void> = Promise.resolve();
@@ -146,10 +162,11 @@ export class LevelLogStore implements LogStore {
     const { entries, hardState, snapshot } = batch;
     const operations: Operation[] = [];
     let { first, last } = this.#bounds;
+    const file = snapshot && snapshotFileOf(snapshot.meta, snapshot.state);
     if (hardState !== null) operations.push(put(HARD_STATE, seal(HARD_STATE, hardState)));
     if (snapshot !== null) {
       this.#need('state', snapshot.state);
-      operations.push(...snapshotRecords(snapshot.meta, snapshot.state), ...drop(first, last));
+      operations.push(...snapshotRecords(snapshot, file), ...drop(first, last));
       first = snapshot.meta.index + 1;
       last = snapshot.meta.index;
     }
@@ -160,7 +177,7 @@ export class LevelLogStore implements LogStore {
     for (const entry of entries) if (entry.kind === 'command') this.#need('entry', entry.data);
     operations.push(...drop(from + entries.length, last), ...entries.map(entryRecord));
     if (entries.length > 0) last = from + entries.length - 1;
-    await this.#write(operations, { first, last });
+    await this.#write(operations, { first, last }, snapshot && { file });
   }
 
   async compact(meta: SnapshotMeta, state: Uint8Array): Promise<void> {
@@ -168,11 +185,13 @@ export class LevelLogStore implements LogStore {
     // Meanwhile a snapshot of the leader's, written earlier, may have gone further.
     if (meta.index < first) return;
     this.#need('state', state);
+    const file = snapshotFileOf(meta, state);
     const operations = [
-      ...snapshotRecords(meta, state),
+      ...snapshotRecords({ meta, state }, file),
       ...drop(first, Math.min(meta.index, last)),
     ];
-    await this.#write(operations, { first: meta.index + 1, last: Math.max(meta.index, last) });
+    const bounds = { first: meta.index + 1, last: Math.max(meta.index, last) };
+    await this.#write(operations, bounds, { file });
   }
 
   /** Waits for writes that are under way, but not for free space on a full disk. */
@@ -194,17 +213,30 @@ export class LevelLogStore implements LogStore {
   }
 
   /** Calls that come while a batch is being synced share the next one, in their order. */
-  async #write(operations: readonly Operation[], bounds: Bounds): Promise<void> {
+  async #write(
+    operations: readonly Operation[],
+    bounds: Bounds,
+    snapshot: NewSnapshot | null = null,
+  ): Promise<void> {
     if (this.#failure !== null) throw this.#failed(this.#failure);
     this.#bounds = bounds;
+    this.#gatheredSnapshot = snapshot ?? this.#gatheredSnapshot;
     for (const operation of operations) this.#gathered.push(operation);
     this.#gathered.push(put(BOUNDS, seal(BOUNDS, bounds)));
     if (this.#next === null) {
       this.#next = this.#present.then(() => this.#flush());
       // The callers see a failure through `#next`.
-      this.#present = this.#next.then(() => this.#noteSoon()).catch(() => undefined);
+      this.#present = this.#next
+        .then(() => this.#noteSoon())
+        .then(() => this.#tidy())
+        .catch(() => undefined);
     }
     await this.#next;
+  }
+
+  /** A file that stays only takes space, and the next snapshot tries again. */
+  async #tidy(): Promise<void> {
+    if (this.#writtenSnapshot !== null) await keepOnly(this.#directory, this.#writtenSnapshot.file);
   }
 
   async #noteSoon(): Promise<void> {
@@ -223,23 +255,26 @@ export class LevelLogStore implements LogStore {
   }
 
   async #flush(): Promise<void> {
-    const operations = this.#gathered;
+    const [operations, snapshot] = [this.#gathered, this.#gatheredSnapshot];
     this.#gathered = [];
+    this.#gatheredSnapshot = null;
     this.#next = null;
     if (this.#failure !== null) throw this.#failed(this.#failure);
     const bounds = this.#bounds;
     try {
-      await this.#put(operations, bounds);
+      await this.#put(operations, bounds, snapshot?.file);
       this.#durableBounds = bounds;
+      this.#writtenSnapshot = snapshot;
     } catch (error) {
       this.#failure = error;
       throw this.#failed(error);
     }
   }
 
-  async #put(operations: Operation[], bounds: Bounds): Promise<void> {
+  async #put(operations: Operation[], bounds: Bounds, file?: SnapshotFile | null): Promise<void> {
     const write = async (): Promise<void> => {
       await this.#noteFormats(this.#neededFormats);
+      if (file) await writeSnapshotFile(this.#directory, file);
       await this.#database.batch(operations, { sync: true });
     };
     try {
@@ -298,7 +333,10 @@ export class LevelLogStore implements LogStore {
   async #readSnapshot(): Promise<Restored['snapshot']> {
     const meta = await this.#readValue(SNAPSHOT_META, snapshotMetaSchema);
     const state = await this.#read(SNAPSHOT_STATE);
-    if (meta === null && state === null) return null;
+    const file = await this.#readValue(SNAPSHOT_FILE, name);
+    if (meta === null && state === null && file === null) return null;
+    if (meta !== null && file !== null)
+      return { meta, state: await readSnapshotFile(this.#directory, file, meta) };
     if (meta === null || state === null) throw this.#corrupt('half of the snapshot is missing');
     return { meta, state: unsealBytes(SNAPSHOT_STATE, state) };
   }
@@ -360,10 +398,16 @@ function entryRecord(entry: Entry): Operation {
   return put(key, seal(key, entry));
 }
 
-function snapshotRecords(meta: SnapshotMeta, state: Uint8Array): readonly Operation[] {
+function snapshotRecords(
+  { meta, state }: NonNullable<Restored['snapshot']>,
+  file: SnapshotFile | null,
+): readonly Operation[] {
   return [
     put(SNAPSHOT_META, seal(SNAPSHOT_META, meta)),
-    put(SNAPSHOT_STATE, sealBytes(SNAPSHOT_STATE, state)),
+    file === null
+      ? put(SNAPSHOT_STATE, sealBytes(SNAPSHOT_STATE, state))
+      : put(SNAPSHOT_FILE, seal(SNAPSHOT_FILE, file.name)),
+    { type: 'del', key: file === null ? SNAPSHOT_FILE : SNAPSHOT_STATE },
   ];
 }
 

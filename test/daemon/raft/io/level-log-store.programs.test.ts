@@ -6,8 +6,16 @@ import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Level } from 'level';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
+import { RECORD_LEVEL } from '../../../../src/cluster/level.ts';
 import { readDurableLengths } from '../../../../src/daemon/raft/io/durable-length.ts';
 import { LevelLogStore } from '../../../../src/daemon/raft/io/level-log-store.ts';
+import {
+  LARGE_SNAPSHOT_BYTES,
+  snapshotFileOf,
+  writeSnapshotFile,
+} from '../../../../src/daemon/raft/io/snapshot-file.ts';
+import { assertDefined } from '../../../../src/lib/assert.ts';
+import { encode } from '../../../../src/lib/codec.ts';
 import type { HardState } from '../../../../src/raft/types.ts';
 import { scratch } from '../../../tools/scratch.ts';
 import { batch, command } from './entries.ts';
@@ -374,3 +382,80 @@ async function killAmid(child: ChildProcess, batches: number): Promise<number> {
   await once(child, 'close');
   return told;
 }
+
+describe('a large snapshot', () => {
+  const configuration = { voters: ['a'], outgoing: [], learners: [] };
+  const snapshotOf = (index: number, bytes = LARGE_SNAPSHOT_BYTES, level = RECORD_LEVEL) => ({
+    meta: { index, term: 7, configuration },
+    state: encode([level, new Uint8Array(bytes).fill(index)]),
+  });
+  type Snapshot = ReturnType<typeof snapshotOf>;
+  const files = async () => (await readdir(directory)).filter((name) => /^SNAPSHOT/.test(name));
+
+  /** The snapshots share one batch. */
+  async function save(...snapshots: readonly Snapshot[]): Promise<void> {
+    const store = await open();
+    await Promise.all(
+      snapshots.map((snapshot) => store.append(batch(1, { hardState: HARD_STATE, snapshot }))),
+    );
+    await store.close();
+  }
+
+  async function load() {
+    const store = await open();
+    return (await store.load().finally(() => store.close())).snapshot;
+  }
+
+  async function expectStored({ meta, state }: Snapshot, fileCount: number): Promise<void> {
+    const stored = await load();
+    expect(stored?.meta).toEqual(meta);
+    expect(Buffer.compare(stored?.state ?? new Uint8Array(), state)).toBe(0);
+    expect(await files()).toHaveLength(fileCount);
+  }
+
+  test('is a file, until a small one follows', async () => {
+    for (const [snapshot, fileCount] of [
+      [snapshotOf(1, 10), 0],
+      [snapshotOf(2), 1],
+      [snapshotOf(3), 1],
+      [snapshotOf(4, 10), 0],
+    ] as const) {
+      const store = await open();
+      await store.append(batch(1, { hardState: HARD_STATE }));
+      await store.compact(snapshot.meta, snapshot.state).finally(() => store.close());
+      await expectStored(snapshot, fileCount);
+    }
+  });
+
+  test('counts only if it is the last one of its batch', async () => {
+    await save(snapshotOf(1), snapshotOf(2));
+    await expectStored(snapshotOf(2), 1);
+    await save(snapshotOf(3), snapshotOf(4, 10));
+    await expectStored(snapshotOf(4, 10), 0);
+  });
+
+  test('stays in the database while the previous release may read it', async () => {
+    const older = snapshotOf(1, LARGE_SNAPSHOT_BYTES, RECORD_LEVEL - 1);
+    await save(older);
+    await expectStored(older, 0);
+  });
+
+  test('does not count if a crash has come before its batch', async () => {
+    await save(snapshotOf(1));
+    const { meta, state } = snapshotOf(2);
+    await writeSnapshotFile(directory, assertDefined(snapshotFileOf(meta, state), 'a file'));
+    await expectStored(snapshotOf(1), 2);
+    await save(snapshotOf(3));
+    await expectStored(snapshotOf(3), 1);
+  });
+
+  test.each<[string, (path: string) => Promise<void>]>([
+    ['missing', (path) => rm(path)],
+    ['cut short', (path) => truncate(path, 1_000)],
+    ['changed', (path) => flip(path, (size) => size >> 1)],
+  ])('is refused if its file is %s', async (_, damage) => {
+    await save(snapshotOf(1));
+    await damage(join(directory, ...(await files())));
+    await expect(load()).rejects.toMatchObject({ code: 'DATABASE_CORRUPT' });
+  });
+});
