@@ -12,7 +12,7 @@ import { added, isFirstStart, isPlanned, NO_SUMS, type Span, sumsOf, YEAR_MS } f
 
 export const OUTAGE_LIMIT = 100;
 /** Only the newest outage may take a record beyond this. */
-export const PAST_BYTES = 8 * 1_024;
+export const PAST_BYTES = 6 * 1_024;
 const UNWATCHED_LIMIT = 24;
 const LONGEST_KEPT = 2;
 const FORTNIGHT_MS = 14 * 86_400_000;
