@@ -6,18 +6,20 @@
  * `cpuPercent` is the share of one CPU that the busiest daemon uses, without its guardian.
  */
 import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { loadavg } from 'node:os';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { stringify } from 'yaml';
 import type { ClusterStatus } from '../src/operator/api/operator.ts';
 import { dataFrom, workspace } from '../test/e2e/support/workspace.ts';
 import { ask } from '../test/operator/server/unix-client.ts';
 import type { EmbeddedCluster } from '../test/tools/demo/embedded-cluster.ts';
 import { NODES } from '../test/tools/demo/embedded-config.ts';
 import { until } from '../test/tools/lab/kernel/index.ts';
-import { applyEmptyGroups } from './empty-groups.ts';
 import { processorMs } from './processor-time.ts';
 import { quantile } from './quantile.ts';
 import { keepResults } from './results.ts';
@@ -104,14 +106,17 @@ async function measure(cluster: EmbeddedCluster, groups: number): Promise<object
     lines.push(line);
   }
 
-  await phase('apply', () => applyEmptyGroups(cluster, someNode(), groups - 1));
+  const file = join(cluster.directory, 'groups.yaml');
+  const more = Array.from({ length: groups - 1 }, (_, i) => ({ name: `group${i}`, resources: [] }));
+  writeFileSync(file, stringify({ groups: more }));
+  await phase('apply', () => dataFrom(cluster, someNode(), 'apply', '-f', file, '--no-wait'));
   await phase('idle', () => pause(phaseMs));
   const leader = status.leader ?? '';
   await phase('one move a second', async () => {
     for (const endMs = performance.now() + phaseMs; performance.now() < endMs;) {
       const move = timedMove(
         cluster.config.socketOf(leader),
-        `group${movesMs.length % (groups - 1)}`,
+        `group${movesMs.length % more.length}`,
       );
       const [moveMs] = await Promise.all([move, pause(1_000)]);
       movesMs.push(moveMs);

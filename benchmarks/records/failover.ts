@@ -4,15 +4,17 @@
  */
 import { join } from 'node:path';
 import { encodeState } from '../../src/cluster/codec.ts';
+import type { Command } from '../../src/cluster/command.ts';
 import type { OutageRecord } from '../../src/cluster/outages/schema.ts';
+import type { ClusterState } from '../../src/cluster/state.ts';
 import { LevelLogStore } from '../../src/daemon/raft/io/level-log-store.ts';
 import { survey } from '../../src/daemon/raft/io/recovery.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import type { ClusterStatus, OutageReport } from '../../src/operator/api/operator.ts';
+import { applyAll } from '../../test/cluster/a-cluster.ts';
 import type { EmbeddedCluster } from '../../test/tools/demo/embedded-cluster.ts';
 import { NODES } from '../../test/tools/demo/embedded-config.ts';
 import { until } from '../../test/tools/lab/kernel/index.ts';
-import { applyEmptyGroups } from '../empty-groups.ts';
 import { processorMs } from '../processor-time.ts';
 import { withPast } from './filled.ts';
 
@@ -28,11 +30,17 @@ export type FailoverCosts = {
 
 const WAIT = { limitMs: 180_000, intervalMs: 500 };
 
-/** The daemons are off afterwards. */
+/** All groups but one have no resources, and each has served once. The daemons are off afterwards. */
 export async function found(cluster: EmbeddedCluster, groups: number): Promise<void> {
   await cluster.start();
   await allServed(cluster, 1);
-  await applyEmptyGroups(cluster, NODES[0], groups - 1);
+  for (const node of NODES) cluster.powerOff(node);
+  const definitions = Array.from({ length: groups - 1 }, (_, at): Command => {
+    const definition = { group: `group${at}`, resources: [], preferred: [] };
+    return { kind: 'define-group', definition, expectedRevision: 0, by: 'bench' };
+  });
+  await replaceState(cluster, (state) => applyAll(state, ...definitions));
+  for (const node of NODES) cluster.startDaemon(node);
   await allServed(cluster, groups);
   for (const node of NODES) cluster.powerOff(node);
 }
@@ -41,7 +49,7 @@ export async function failoverCosts(
   cluster: EmbeddedCluster,
   record: OutageRecord,
 ): Promise<FailoverCosts> {
-  const { groups, lastEpoch } = await replaceRecords(cluster, record);
+  const { groups, lastEpoch } = await replaceState(cluster, (state) => withPast(state, record));
   for (const node of NODES) cluster.startDaemon(node);
   const before = await allServed(cluster, groups, lastEpoch);
   const leader = assertDefined(before.leader, 'a leader');
@@ -90,7 +98,10 @@ function allServed(cluster: EmbeddedCluster, count: number, lastEpoch = 0): Prom
 }
 
 /** All stores get the same snapshot, at the end of the newest log. */
-async function replaceRecords(cluster: EmbeddedCluster, record: OutageRecord) {
+async function replaceState(
+  cluster: EmbeddedCluster,
+  change: (state: ClusterState) => ClusterState,
+) {
   const { clusterId, dataOf } = cluster.config;
   const stores = NODES.map((node) => ({ directory: join(dataOf(node), 'log'), clusterId, node }));
   // A daemon that was killed holds its lock for a moment.
@@ -102,7 +113,7 @@ async function replaceRecords(cluster: EmbeddedCluster, record: OutageRecord) {
   const [newest] = surveys.toSorted((a, b) => b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex);
   const { state, lastIndex: index, lastTerm, configuration } = assertDefined(newest, 'a log');
   const meta = { index, term: lastTerm, configuration };
-  const snapshot = { meta, state: encodeState(withPast(state, record)) };
+  const snapshot = { meta, state: encodeState(change(state)) };
   const term = 1 + Math.max(...surveys.map((known) => known.term));
   const hardState = { term, votedFor: null, commitIndex: index };
   for (const options of stores) {

@@ -97,6 +97,7 @@ export const PATH_EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, nu
       'daemon/raft/io/first-start.ts': 1,
       'daemon/raft/io/log-reserve.ts': 2,
       'daemon/raft/io/open-database.ts': 5,
+      'daemon/raft/io/snapshot-file.ts': 5,
       'daemon/raft/io/watermark-file.ts': 5,
       'daemon/trace/trace-file.ts': 4,
       'daemon/witness/io/network/records.ts': 7,
