@@ -2,8 +2,8 @@
  * A large snapshot, as a file beside the database. LevelDB copies a value several times before its sync, and again in
  * each compaction. The entries of a failover would wait behind that.
  *
- * The file is durable before the batch that names it, and is removed only after a later batch. So the batch alone decides
- * which snapshot counts. The name has the checksum, so no write changes a file that a batch has named.
+ * The file is durable before the batch that names it, and is removed only after a later batch. So the batch alone
+ * decides which snapshot counts. The name has the checksum, so no write changes a file that a batch has named.
  *
  * Reference: Lu et al., "WiscKey: Separating Keys from Values in SSD-conscious Storage" (FAST '16).
  */
