@@ -23,13 +23,10 @@ export function causeOf(
   line: HistoryEntry,
   { by = '', code, detail = '', proof, account }: Said,
 ): Cause {
-  const { node, from, reason, evidence, unservedMs } = line;
+  const { node, from, reason, evidence } = line;
   if (account?.cause) return account.cause;
   switch (line.event) {
     case 'released':
-      // A release that comes with a date has found the group out of service already.
-      if (unservedMs !== undefined)
-        return { kind: 'other', node: from, detail: `released by ${by}` };
       return { kind: ORDERS[reason ?? 'failover'], node: from, detail: by };
     case 'assigned':
       return {

@@ -1,15 +1,9 @@
-/**
- * Follows the entries about one group, and writes its outages: `served <-> down`.
- *
- * An outage counts from the last moment at which the group is known to have served. The entry that ends a service says
- * when that was (`unservedMs`). If its proposer did not know, another node may add it (`last-served`). If none does,
- * the outage began at an *unknown* time between the leader's last `still-served` and that entry.
- */
+/** Follows the entries about one group, and writes its outages: `served <-> down`. */
 import { showsDeath } from '../../lib/evidence.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { isPlannedCause } from '../../lib/outage.ts';
 import { shortened } from '../../lib/shortened.ts';
-import type { HistoryEntry } from '../state.ts';
+import { datedLate, interrupted, suspected } from './beginning.ts';
 import { NO_PAST } from './bound.ts';
 import {
   beginOutage,
@@ -18,31 +12,16 @@ import {
   withDecision,
   withPhases,
   withStage,
-  withStart,
   withSteps,
   withTrouble,
 } from './course.ts';
+import { changed, type DownRecord, type Happening } from './happening.ts';
 import { withAmended, withEnded, withInserted } from './past.ts';
-import type { Account, Cause, OpenOutage, OutageRecord, Present } from './schema.ts';
+import type { Cause, OpenOutage, OutageRecord, Present } from './schema.ts';
 import { isFirstStart, isPlanned, NO_SUMS } from './sums.ts';
-
-/** A line of the history, with the facts of its command that the line has only as text, or not at all. */
-export type Happening = HistoryEntry &
-  Readonly<{
-    atMs: number;
-    cause: Cause;
-    by?: string | undefined;
-    account?: Account | undefined;
-    blockedMs?: Millis | undefined;
-  }>;
-
-type Down = Extract<Present, { kind: 'down' }>;
-type DownRecord = OutageRecord & { readonly present: Down };
 
 /** If no node could take the group for longer, a planned outage has failed. */
 const USUAL_WAIT_MS: Millis = 5_000;
-/** The owner's date of a planned stop is late by the time that its report has travelled. */
-const REPORT_MARGIN_MS: Millis = 250;
 
 export function newRecord(sinceMs: number, present: Present): OutageRecord {
   return { sinceMs, present, totals: NO_SUMS, past: NO_PAST };
@@ -95,88 +74,17 @@ export function follow(record: OutageRecord | null, entry: Happening): OutageRec
   }
 }
 
-export function changed(record: DownRecord, change: Partial<Down>): DownRecord {
-  return { ...record, present: { ...record.present, ...change } };
-}
-
-/** `served -> down`, or a better date for the open outage. */
-function interrupted(record: OutageRecord, entry: Happening): DownRecord {
-  const { present } = record;
-  if (present.kind === 'down')
-    return changed({ ...record, present }, { outage: redated(present, entry) });
-  const { atMs, event } = entry;
-  const by = event === 'released' && present.order ? `, by ${present.order.detail}` : '';
-  const cause = { ...entry.cause, detail: entry.cause.detail + by };
-  // A clock may have been set back.
-  const earliestMs = present.sinceMs <= atMs ? present.sinceMs : 0;
-  const begun = beginOutage({ atMs, from: present.owner, epoch: present.epoch, cause });
-  const unservedMs = entry.unservedMs ?? (entry.unservedMs === null ? null : undatedMs(entry));
-  const outage =
-    unservedMs === null
-      ? withStart(begun, lastServedMs(present, atMs), atMs)
-      : withStart(begun, Math.max(earliestMs, Math.round(atMs - unservedMs)));
-  const isOrdered = isPlannedCause(cause) && event !== 'assigned';
-  return { ...record, present: { kind: 'down', outage, earliestMs, isOrdered } };
-}
-
-/** The last moment before `atMs` at which the log knows the group to have served. */
-export function lastServedMs(
-  { sinceMs, confirmedMs = 0 }: Extract<Present, { kind: 'served' }>,
-  atMs: number,
-): number {
-  return Math.min(atMs, Math.max(sinceMs, confirmedMs));
-}
-
-/**
- * After an ordinary release, the owner still serves. An assignment of release 0.2.0 says how long the detection took.
- * Any other entry lacks its date because the cluster was recovered or restored, so nothing is known.
- */
-function undatedMs({ event, timings }: Happening): Millis | null {
-  if (event === 'released') return 0;
-  const phases = timings.filter(({ phase }) => phase === 'detect' || phase === 'elect');
-  return phases.length === 0 ? null : phases.reduce((sum, { durationMs }) => sum + durationMs, 0);
-}
-
-/** The owner may know more than the leader: that its application had hung, or that it served on while it flushed. */
-function redated({ outage, earliestMs }: Down, entry: Happening): OpenOutage {
-  const { event, atMs, epoch, unservedMs } = entry;
-  if (typeof unservedMs !== 'number' || outage.from === null) return outage;
-  const startMs = Math.max(earliestMs, Math.round(atMs - unservedMs));
-  if (outage.knownFromMs > outage.startMs) return withKnownStart(outage, startMs);
-  if (startMs <= outage.startMs) return withStart(outage, startMs);
-  const isOwnersWord = event === 'stopped' && entry.clean === true && epoch === outage.epoch;
-  if (!isOwnersWord || outage.takeovers > 0 || !isPlanned(outage)) return outage;
-  return withStart(outage, Math.max(outage.startMs, startMs - REPORT_MARGIN_MS));
-}
-
-/** Ends the doubt about an outage's beginning. */
-function withKnownStart<O extends OpenOutage>(outage: O, servedMs: number): O {
-  const startMs = Math.min(Math.max(outage.startMs, servedMs), outage.knownFromMs);
-  return { ...outage, ...withStart(outage, startMs) };
-}
-
-/** A suspicion that has lasted until the owner stopped is an outage of its own, because that stop may be planned. */
-function suspected(record: DownRecord, entry: Happening): DownRecord {
-  const { atMs, node, epoch, index, account, unservedMs } = entry;
-  if (account?.suspicion === undefined || typeof unservedMs !== 'number') return record;
-  const { cause, durationMs } = account.suspicion;
-  const endMs = Math.round(atMs - unservedMs);
-  const begun = beginOutage({ atMs: endMs - Math.round(durationMs), from: node, epoch, cause });
-  const late = { ...begun, knownFromMs: endMs, endMs, to: null, index };
-  const { present } = record;
-  return { ...withInserted(record, late, present.outage.startMs), present };
-}
-
 function ended(before: DownRecord, entry: Happening): OutageRecord {
   const { event, epoch, atMs, node, account, cause } = entry;
   if (epoch < before.present.outage.epoch) return before;
+  if (event === 'released')
+    return changed(before, { outage: withStage(before.present.outage, 'stop', atMs) });
   // A stop says nothing new about a group that was told to stop, even if it took force.
   const isNews = event !== 'stopped' || account?.cause != null || cause.kind === 'daemon-lost';
   const troubles = [isNews && cause.kind !== 'other' ? cause : [], account?.setback ?? []].flat();
   const record = troubles.reduce((known, trouble) => troubled(known, trouble, entry.index), before);
   const { outage } = record.present;
   const measured = account && node !== null ? withSteps(outage, account, node, atMs) : outage;
-  if (event === 'released') return changed(record, { outage: withStage(measured, 'stop', atMs) });
   const isStopped = stageOf(outage) === 'operator';
   return changed(record, { outage: isStopped ? measured : withStage(measured, 'node', atMs) });
 }
@@ -279,15 +187,4 @@ function resumed(record: OutageRecord, entry: Happening): OutageRecord {
   const served = { ...known, sinceMs: endMs };
   const after = withInserted(record, late, Infinity);
   return isNewest && endMs > present.sinceMs ? { ...after, present: served } : after;
-}
-
-/** Another node knows when an epoch last served. */
-function datedLate(record: OutageRecord, { atMs, epoch, unservedMs }: Happening): OutageRecord {
-  if (typeof unservedMs !== 'number') return record;
-  const servedMs = Math.round(atMs - unservedMs);
-  const { present } = record;
-  if (present.kind === 'down' && present.outage.knownFromMs > present.outage.startMs)
-    return changed({ ...record, present }, { outage: withKnownStart(present.outage, servedMs) });
-  const isAfter = (outage: OpenOutage) => outage.epoch > epoch && outage.takeovers > 0;
-  return withAmended(record, isAfter, (outage) => withKnownStart(outage, servedMs));
 }

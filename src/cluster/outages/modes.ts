@@ -4,7 +4,7 @@ import { criticalIn } from '../critical.ts';
 import { homeOf, inMaintenance, memberOf, modeOf } from '../queries.ts';
 import type { ClusterState, GroupState } from '../state.ts';
 import { LONGEST_DETAIL, stageOf, withStage } from './course.ts';
-import { changed } from './follow.ts';
+import { changed } from './happening.ts';
 import { withPast } from './past.ts';
 import type { OutageRecord } from './schema.ts';
 

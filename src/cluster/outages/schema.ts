@@ -113,6 +113,11 @@ const presentSchema = z.discriminatedUnion('kind', [
     earliestMs: finite,
     /** An operator or a policy has ordered what goes on now, even if the outage began with a failure. */
     isOrdered: z.boolean(),
+    /**
+     * The release has found the group out of service, as far as the leader knew. It is the cause if the owner
+     * disagrees.
+     */
+    release: fields({ cause: causeSchema, atMs: finite }).optional(),
   }),
 ]);
 export type Present = Readonly<z.infer<typeof presentSchema>>;

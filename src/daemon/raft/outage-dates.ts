@@ -61,10 +61,13 @@ export function dated(
   if (command.kind !== 'release') return { ...command, unservedMs };
   // After an ordinary release, the owner serves on until it begins to stop.
   const view = detection.view(now, [command.group]);
+  const seen = nodeView(view, group.owner);
+  const { state } = localGroup(seen, command.group) ?? {};
+  // The entry that says `serving` may come before the heartbeat that does.
+  const hasJustBegun = unservedMs === null && state === 'starting' && seen?.state === 'alive';
+  const serves = state === 'serving' && (unservedMs ?? Infinity) < config.timeouts.silenceMs;
   const isOrdinary =
-    (unservedMs ?? Infinity) < config.timeouts.silenceMs &&
-    localGroup(nodeView(view, group.owner), command.group)?.state === 'serving' &&
-    stallOf(view, command.group, group.owner) === undefined;
+    (serves || hasJustBegun) && stallOf(view, command.group, group.owner) === undefined;
   return isOrdinary ? command : { ...command, unservedMs };
 }
 

@@ -1,6 +1,8 @@
 /** Answers `holdfast history --outages`: cuts a group's record to a time, and adds what the log cannot know yet. */
+
+import { lastServedMs } from '../../cluster/outages/beginning.ts';
 import { beginOutage, stageOf, withStart } from '../../cluster/outages/course.ts';
-import { blocked, firstStart, lastServedMs } from '../../cluster/outages/follow.ts';
+import { blocked, firstStart } from '../../cluster/outages/follow.ts';
 import { unpack } from '../../cluster/outages/packing.ts';
 import type { Cause, OpenOutage, OutageRecord } from '../../cluster/outages/schema.ts';
 import { isFirstStart, isPlanned, YEAR_MS } from '../../cluster/outages/sums.ts';

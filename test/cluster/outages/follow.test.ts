@@ -230,6 +230,17 @@ describe('what only the newer reports say', () => {
     expect(cluster.assign(20_000, 'n1', { blockedMs: 15_000 }).serve(20_100).outages()).toEqual([]);
   });
 
+  it.each([null, 800])(
+    'a restart stays planned if only the leader has missed its service for %s ms',
+    (unservedMs) => {
+      const cluster = DatedCluster.serving().release(3_000, { reason: 'restart', unservedMs });
+      cluster.stop(3_100, { unservedMs: 90, account: { cause: null, steps: [] } });
+      expect(cluster.assign(3_110, 'n1').serve(3_200).outages()).toEqual([
+        '3000-3200 restart on n1',
+      ]);
+    },
+  );
+
   it("the owner's cause replaces that of a leader who has only seen it stall", () => {
     const account = { cause: { kind: 'storage', node: 'n1', detail: '' }, steps: [] } as const;
     const cluster = DatedCluster.serving()
