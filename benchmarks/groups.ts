@@ -6,7 +6,7 @@
  * `cpuPercent` is the share of one CPU that the busiest daemon uses, without its guardian.
  */
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { loadavg } from 'node:os';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ import { ask } from '../test/operator/server/unix-client.ts';
 import type { EmbeddedCluster } from '../test/tools/demo/embedded-cluster.ts';
 import { NODES } from '../test/tools/demo/embedded-config.ts';
 import { until } from '../test/tools/lab/kernel/index.ts';
-import { processorMs } from './processor-time.ts';
+import { TICK_MS } from './clock-tick.ts';
 import { quantile } from './quantile.ts';
 import { keepResults } from './results.ts';
 import { timeoutOptions, timeoutsFrom } from './timeouts.ts';
@@ -35,6 +35,11 @@ const { values } = parseArgs({
 });
 const timeouts = timeoutsFrom(values);
 const phaseMs = Number(values.seconds) * 1_000;
+
+function processorMs(pid: number): number {
+  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').replace(/.*\) /, '').split(' ');
+  return (Number(fields[11]) + Number(fields[12])) * TICK_MS;
+}
 
 /** Moves a group without resources, and returns the time until the history says that it is served. */
 async function timedMove(socketPath: string, group: string): Promise<number> {

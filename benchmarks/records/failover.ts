@@ -1,124 +1,75 @@
 /**
- * The loss of the leader among three daemons on loopback. Before each turn the daemons are off, and their stores get a
- * snapshot with the records of that turn.
+ * A failover among three real drivers in the simulation. Its clock is virtual, so the figures are CPU time, and contain
+ * no wait for a lease or a disk.
  */
-import { join } from 'node:path';
-import { encodeState } from '../../src/cluster/codec.ts';
-import type { Command } from '../../src/cluster/command.ts';
 import type { OutageRecord } from '../../src/cluster/outages/schema.ts';
-import type { ClusterState } from '../../src/cluster/state.ts';
-import { LevelLogStore } from '../../src/daemon/raft/io/level-log-store.ts';
-import { survey } from '../../src/daemon/raft/io/recovery.ts';
-import { assertDefined } from '../../src/lib/assert.ts';
-import type { ClusterStatus, OutageReport } from '../../src/operator/api/operator.ts';
-import { applyAll } from '../../test/cluster/a-cluster.ts';
-import type { EmbeddedCluster } from '../../test/tools/demo/embedded-cluster.ts';
-import { NODES } from '../../test/tools/demo/embedded-config.ts';
-import { until } from '../../test/tools/lab/kernel/index.ts';
-import { processorMs } from '../processor-time.ts';
+import type { GroupState } from '../../src/cluster/state.ts';
+import { assert, assertDefined } from '../../src/lib/assert.ts';
+import { createOperatorView, type OperatorViewOptions } from '../../src/operator/operator-view.ts';
+import { ScenarioCluster } from '../../test/tools/simulation/scenario-cluster.ts';
 import { withPast } from './filled.ts';
 
 export type FailoverCosts = {
-  /** From the loss until the last group is served. */
-  readonly failoverMs: number;
-  /** The same from the first assignment, so without the wait for the lease and the election. */
-  readonly takeoversMs: number;
-  /** Of the two other daemons. */
+  /** From the power loss until the last group is served. */
   readonly failoverCpuMs: number;
   readonly movedGroups: number;
 };
 
-const WAIT = { limitMs: 180_000, intervalMs: 500 };
+const LIMIT_MS = 120_000;
+const LOOK_EVERY_MS = 50;
+const SETTLE_MS = 3_000;
 
-/** All groups but one have no resources, and each has served once. The daemons are off afterwards. */
-export async function found(cluster: EmbeddedCluster, groups: number): Promise<void> {
-  await cluster.start();
-  await allServed(cluster, 1);
-  for (const node of NODES) cluster.powerOff(node);
-  const definitions = Array.from({ length: groups - 1 }, (_, at): Command => {
-    const definition = { group: `group${at}`, resources: [], preferred: [] };
-    return { kind: 'define-group', definition, expectedRevision: 0, by: 'bench' };
-  });
-  await replaceState(cluster, (state) => applyAll(state, ...definitions));
-  for (const node of NODES) cluster.startDaemon(node);
-  await allServed(cluster, groups);
-  for (const node of NODES) cluster.powerOff(node);
+/** As a node other than `lost` has them. */
+function groupsOf({ machines }: ScenarioCluster, lost = ''): readonly GroupState[] {
+  const { driver } = assertDefined(
+    machines.find(({ name }) => name !== lost),
+    'a node',
+  );
+  return Object.values(driver.replica.state.groups);
 }
 
+async function untilServed(cluster: ScenarioCluster, groups: number, lost = ''): Promise<void> {
+  const areServed = () =>
+    groupsOf(cluster, lost).filter(({ phase, owner }) => phase === 'serving' && owner !== lost)
+      .length === groups;
+  assert(await cluster.clock.until(areServed, LIMIT_MS, LOOK_EVERY_MS), 'all groups are served');
+}
+
+/** Its groups have no resources, so nothing hides the cost of their records. */
+export async function servingCluster(count: number): Promise<ScenarioCluster> {
+  const cluster = new ScenarioCluster({ nodes: 3, groups: [], leaseMs: 6_000 });
+  cluster.start();
+  await cluster.clock.advance(4 * SETTLE_MS);
+  const view = createOperatorView(cluster.machine('node1').runtime, {} as OperatorViewOptions);
+  const groups = Array.from({ length: count }, (_, at) => ({
+    group: `group${at}`,
+    resources: [],
+    preferred: [],
+  }));
+  const rest = { gone: [], capacities: {}, prune: false, dryRun: false, yes: false };
+  await Promise.all([view.apply({ groups, ...rest }, 'bench'), untilServed(cluster, count)]);
+  return cluster;
+}
+
+/** Gives each group this record, and cuts the power of the node with the most groups. It returns afterwards. */
 export async function failoverCosts(
-  cluster: EmbeddedCluster,
+  cluster: ScenarioCluster,
   record: OutageRecord,
 ): Promise<FailoverCosts> {
-  const { groups, lastEpoch } = await replaceState(cluster, (state) => withPast(state, record));
-  for (const node of NODES) cluster.startDaemon(node);
-  const before = await allServed(cluster, groups, lastEpoch);
-  const leader = assertDefined(before.leader, 'a leader');
-  const others = NODES.filter((node) => node !== leader);
-  const cpuMs = () => others.reduce((sum, node) => sum + processorMs(cluster.pidOf(node)), 0);
-  const [cpuBeforeMs, lostMs] = [cpuMs(), Date.now()];
-  cluster.powerOff(leader);
-  const { node } = await allServed(cluster, groups);
-  const failoverCpuMs = cpuMs() - cpuBeforeMs;
-  const reports = await until(
-    () => cluster.ask<OutageReport[]>(node, `/v1/outages?sinceMs=${lostMs}&limit=1`),
-    { what: 'the outages', ...WAIT },
+  await cluster.clock.advance(SETTLE_MS);
+  for (const { driver } of cluster.machines)
+    driver.replica.state = withPast(driver.replica.state, record);
+  const groups = groupsOf(cluster);
+  const [busiest] = [...Map.groupBy(groups, ({ owner }) => owner ?? '')].sort(
+    ([, a], [, b]) => b.length - a.length,
   );
-  for (const other of others) cluster.powerOff(other);
-  // The one group with resources also waits for its program.
-  const outages = reports.flatMap(({ group, outages }) =>
-    group.startsWith('group') ? outages : [],
-  );
-  const servedMs = Math.max(...outages.map(({ endMs }) => endMs ?? Infinity));
-  const assignedMs = Math.min(
-    ...outages.flatMap(({ startMs, parts }) =>
-      (parts ?? []).flatMap(({ phase, offsetMs }) =>
-        phase === 'decide' ? startMs + offsetMs : [],
-      ),
-    ),
-  );
-  return {
-    failoverMs: servedMs - lostMs,
-    takeoversMs: servedMs - assignedMs,
-    failoverCpuMs,
-    movedGroups: outages.length,
-  };
-}
-
-/** Waits until running nodes serve all groups, in epochs after `lastEpoch`. */
-function allServed(cluster: EmbeddedCluster, count: number, lastEpoch = 0): Promise<ClusterStatus> {
-  const look = async () => {
-    const { running } = cluster;
-    const status = await cluster.status(running[0] ?? '');
-    const served = status?.groups.filter(
-      ({ served, owner, epoch }) => served && epoch > lastEpoch && running.includes(owner ?? ''),
-    );
-    return served?.length === count && status;
-  };
-  return until(look, { what: 'all groups are served', ...WAIT }, () => cluster.logs());
-}
-
-/** All stores get the same snapshot, at the end of the newest log. */
-async function replaceState(
-  cluster: EmbeddedCluster,
-  change: (state: ClusterState) => ClusterState,
-) {
-  const { clusterId, dataOf } = cluster.config;
-  const stores = NODES.map((node) => ({ directory: join(dataOf(node), 'log'), clusterId, node }));
-  // A daemon that was killed holds its lock for a moment.
-  const surveys = await Promise.all(
-    stores.map((store) =>
-      until(() => survey(store).catch(() => undefined), { what: 'the store is free', ...WAIT }),
-    ),
-  );
-  const [newest] = surveys.toSorted((a, b) => b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex);
-  const { state, lastIndex: index, lastTerm, configuration } = assertDefined(newest, 'a log');
-  const meta = { index, term: lastTerm, configuration };
-  const snapshot = { meta, state: encodeState(change(state)) };
-  const term = 1 + Math.max(...surveys.map((known) => known.term));
-  const hardState = { term, votedFor: null, commitIndex: index };
-  for (const options of stores) {
-    const store = await LevelLogStore.open(options);
-    await store.append({ mark: 1, hardState, entries: [], snapshot }).finally(() => store.close());
-  }
-  return { groups: Object.keys(state.groups).length, lastEpoch: state.lastEpoch };
+  const [lost, moved] = assertDefined(busiest, 'an owner');
+  const machine = cluster.machine(lost);
+  const usedBefore = process.cpuUsage();
+  machine.powerOff();
+  await untilServed(cluster, groups.length, lost);
+  const { user, system } = process.cpuUsage(usedBefore);
+  machine.powerOn();
+  machine.start();
+  return { failoverCpuMs: (user + system) / 1_000, movedGroups: moved.length };
 }

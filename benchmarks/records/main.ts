@@ -6,20 +6,22 @@ import { mkdtempDisposableSync } from 'node:fs';
 import { loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { setFlagsFromString } from 'node:v8';
 import { bytesOf } from '../../src/cluster/outages/bound.ts';
-import { DEFAULT_TIMEOUTS } from '../../src/cluster/timing.ts';
-import { workspace } from '../../test/e2e/support/workspace.ts';
 import { quantile } from '../quantile.ts';
 import { keepResults } from '../results.ts';
-import { failoverCosts, found } from './failover.ts';
+import { failoverCosts, servingCluster } from './failover.ts';
 import { clusterOf, FILLINGS, type Filling, filledRecord, withPast } from './filled.ts';
 import { snapshotCosts } from './snapshot.ts';
+
+// As in the daemon. The simulation also has a function that V8 cannot compile a second time.
+setFlagsFromString('--no-flush-bytecode');
 
 const { values } = parseArgs({
   options: {
     groups: { type: 'string', default: '1000' },
     snapshots: { type: 'string', default: '40' },
-    failovers: { type: 'string', default: '4' },
+    failovers: { type: 'string', default: '3' },
   },
 });
 const groups = Number(values.groups);
@@ -59,19 +61,16 @@ async function compareSnapshots(pairs: number) {
 
 async function compareFailovers(pairs: number) {
   if (pairs === 0) return [];
-  const cluster = await workspace({ growing: true, timeouts: DEFAULT_TIMEOUTS });
-  process.on('exit', () => cluster.down());
-  await found(cluster, groups);
+  const clusters = { empty: await servingCluster(groups), full: await servingCluster(groups) };
   const lines = await compare(pairs, async (filling) => {
-    const costs = await failoverCosts(cluster, records[filling]);
+    const costs = await failoverCosts(clusters[filling], records[filling]);
     process.stderr.write(`${JSON.stringify({ filling, ...costs })}\n`);
     return costs;
   });
-  await cluster.remove();
+  for (const filling of FILLINGS) clusters[filling].end();
   return lines;
 }
 
-for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
 const table = [
   ...(await compareSnapshots(Number(values.snapshots))),
   ...(await compareFailovers(Number(values.failovers))),
