@@ -17,7 +17,7 @@ import { lockRequestSchema } from './file-locks/schema.ts';
 import { imagePinFields } from './image-pin.ts';
 import { mirrorFields } from './mirror.ts';
 import { generationSchema } from './mirror-generation.ts';
-import { accountSchema } from './outages/schema.ts';
+import { accountSchema, waitSchema } from './outages/schema.ts';
 import { dataRecordSchema, dataStampSchema } from './service-data.ts';
 import { timeoutsSchema } from './timing.ts';
 
@@ -222,8 +222,8 @@ export const commandSchema = z.discriminatedUnion('kind', [
     leaseRemainderMs: finite,
     /** The earlier owners are dark. This wait suffices, unless a machine still answers for an address. */
     shortWaitMs: finite.optional(),
-    /** Only for the record of outages: no node could take the group for this long. */
-    blockedMs: finite.optional(),
+    /** Only for the record of outages. */
+    waited: waitSchema.optional(),
     /** The phases `detect` and `elect`, on the leader's clock. */
     timings,
   }),

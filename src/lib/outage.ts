@@ -50,3 +50,8 @@ export const STAGE_KINDS = [
   'retries',
 ] as const;
 export type StageKind = (typeof STAGE_KINDS)[number];
+
+/** With these codes, a group waits for its turn, which is a part of any plan. */
+export function isQueued(code: string | undefined): boolean {
+  return code === 'NODE_BUSY' || code === 'WAITS_FOR_GROUP';
+}

@@ -11,6 +11,7 @@ import { groupOf, isInUse } from '../cluster/queries.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { WaitTime } from '../detector/heartbeat.ts';
 import type { GroupId, Millis } from '../lib/ids.ts';
+import { isQueued } from '../lib/outage.ts';
 import { withTiedGroups } from './neighbours.ts';
 import { frozenGroups, nextWholePlanMs, waitsForCommand } from './next-look.ts';
 import type { PlannerInput, PlannerOutput, Waiting } from './planner.ts';
@@ -59,17 +60,18 @@ export class Focus {
       }));
   }
 
-  /** For how long no node could take the group, as of the last plan. 0: it waits for something else. */
-  blockedMs(group: GroupId, now: Millis): Millis {
-    if (this.waits.get(group)?.code !== 'NO_ELIGIBLE_NODE') return 0;
-    return Math.round(now - (this.sinceMs.get(group) ?? now));
+  /** As of the last plan. Null: the group does not wait. */
+  waitOf(group: GroupId, now: Millis): Pick<WaitTime, 'code' | 'lastedMs'> | null {
+    const code = this.waits.get(group)?.code;
+    return code ? { code, lastedMs: Math.round(now - (this.sinceMs.get(group) ?? now)) } : null;
   }
 
   /** Call after each plan. */
   planned(input: PlannerInput, output: PlannerOutput): void {
     const { state, focus, now } = input;
     const dated = output.waiting.map(({ group, code }) => {
-      const goesOn = this.waits.get(group)?.code === code;
+      const before = this.waits.get(group)?.code;
+      const goesOn = before === code || (isQueued(before) && isQueued(code));
       return [group, (goesOn ? this.sinceMs.get(group) : undefined) ?? now] as const;
     });
     if (focus === undefined) {

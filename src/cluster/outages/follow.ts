@@ -1,7 +1,7 @@
 /** Follows the entries about one group, and writes its outages: `served <-> down`. */
 import { showsDeath } from '../../lib/evidence.ts';
 import type { Millis } from '../../lib/ids.ts';
-import { isPlannedCause } from '../../lib/outage.ts';
+import { isPlannedCause, isQueued } from '../../lib/outage.ts';
 import { shortened } from '../../lib/shortened.ts';
 import { datedLate, interrupted, suspected } from './beginning.ts';
 import { NO_PAST } from './bound.ts';
@@ -17,10 +17,10 @@ import {
 } from './course.ts';
 import { changed, type DownRecord, type Happening } from './happening.ts';
 import { withAmended, withEnded, withInserted } from './past.ts';
-import type { Cause, OpenOutage, OutageRecord, Present } from './schema.ts';
+import type { Cause, OpenOutage, OutageRecord, Present, Wait } from './schema.ts';
 import { isFirstStart, isPlanned, NO_SUMS } from './sums.ts';
 
-/** If no node could take the group for longer, a planned outage has failed. */
+/** If the group has no owner for longer, a planned outage has failed. */
 const USUAL_WAIT_MS: Millis = 5_000;
 
 export function newRecord(sinceMs: number, present: Present): OutageRecord {
@@ -37,9 +37,9 @@ export function firstStart(atMs: number, epoch: number): DownRecord {
 
 /** A group has no record before its first assignment. */
 export function follow(record: OutageRecord | null, entry: Happening): OutageRecord | null {
-  const { event, atMs, epoch, blockedMs = 0 } = entry;
+  const { event, atMs, epoch } = entry;
   if (record === null)
-    return event === 'assigned' ? assigned(firstStart(atMs - blockedMs, epoch), entry) : null;
+    return event === 'assigned' ? assigned(firstStart(atMs, epoch), entry) : null;
   const { present } = record;
   switch (event) {
     case 'assigned':
@@ -118,16 +118,29 @@ function afterPlannedStop(record: DownRecord, index: number): DownRecord {
   return { ...after, present: { ...record.present, outage: start, earliestMs: atMs } };
 }
 
-/** No node has been able to take the group for this long. */
-export function blocked(record: DownRecord, forMs: Millis, index: number): DownRecord {
-  if (forMs <= USUAL_WAIT_MS) return record;
+const refusedMs = (wait: Wait | undefined): Millis =>
+  wait?.code === 'NO_ELIGIBLE_NODE' ? wait.lastedMs : 0;
+
+/**
+ * Judges the wait for a node, at its end or now. A plan has failed if that has taken long, unless the leader says that
+ * the group has only waited for its turn. A new leader knows of no wait, so the stage's own length counts.
+ */
+export function judgeWait(
+  record: DownRecord,
+  { atMs, index, waited }: Pick<Happening, 'atMs' | 'index' | 'waited'>,
+): DownRecord {
+  const { outage } = record.present;
+  const stage = outage.stages.at(-1);
+  const unownedMs = stage?.kind === 'node' && isPlanned(outage) ? atMs - stage.atMs : 0;
+  const queuedMs = waited !== undefined && isQueued(waited.code) ? waited.lastedMs : 0;
+  if (Math.max(unownedMs - queuedMs, refusedMs(waited)) <= USUAL_WAIT_MS) return record;
   return troubled(record, { kind: 'blocked', node: null, detail: '' }, index);
 }
 
 function assigned(before: DownRecord, entry: Happening): OutageRecord {
-  const { atMs, epoch, index, reason, evidence, timings, blockedMs = 0 } = entry;
-  const decidedMs = atMs - blockedMs;
-  const isWaiting = blockedMs > 0 || stageOf(before.present.outage) === 'operator';
+  const { atMs, epoch, index, reason, evidence, timings, waited } = entry;
+  const decidedMs = atMs - refusedMs(waited);
+  const isWaiting = decidedMs < atMs || stageOf(before.present.outage) === 'operator';
   const waiting = changed(before, { outage: withStage(before.present.outage, 'node', decidedMs) });
   const unowned = isWaiting ? waiting : before;
   // The leader takes a group from an owner that has neither stopped nor given up only if that owner has failed.
@@ -135,7 +148,7 @@ function assigned(before: DownRecord, entry: Happening): OutageRecord {
   const hasFailed = hasOwner || (evidence !== null && showsDeath(evidence));
   const judged = hasFailed ? troubled(unowned, entry.cause, index) : unowned;
   // A new group waits until the nodes have checked it, and no client misses it meanwhile.
-  const record = isFirstStart(judged.present.outage) ? judged : blocked(judged, blockedMs, index);
+  const record = isFirstStart(judged.present.outage) ? judged : judgeWait(judged, entry);
   const { outage } = record.present;
   const next = { ...outage, epoch, reason, takeovers: outage.takeovers + 1 };
   const detection = timings.filter(({ phase }) => phase !== 'decide');

@@ -32,7 +32,7 @@ export function recordFromHistory(
     if (event === 'assigned' || (event === 'mode' && detail.startsWith('online,')))
       isStopped = false;
     record = follow(record, { ...line, atMs, cause: causeOf(line, saidIn(line)) });
-    record &&= followModes(record, { isStopped }, atMs);
+    record &&= followModes(record, { isStopped }, { atMs, index: line.index });
   }
   return record;
 }

@@ -1,7 +1,6 @@
 /** What the rules of a record get: an entry of the log, and the record of a group that is down. */
-import type { Millis } from '../../lib/ids.ts';
 import type { HistoryEntry } from '../state.ts';
-import type { Account, Cause, OutageRecord, Present } from './schema.ts';
+import type { Account, Cause, OutageRecord, Present, Wait } from './schema.ts';
 
 /** A line of the history, with the facts of its command that the line has only as text, or not at all. */
 export type Happening = HistoryEntry &
@@ -10,7 +9,7 @@ export type Happening = HistoryEntry &
     cause: Cause;
     by?: string | undefined;
     account?: Account | undefined;
-    blockedMs?: Millis | undefined;
+    waited?: Wait | undefined;
   }>;
 
 export type Down = Extract<Present, { kind: 'down' }>;

@@ -4,9 +4,11 @@ import { criticalIn } from '../critical.ts';
 import { homeOf, inMaintenance, memberOf, modeOf } from '../queries.ts';
 import type { ClusterState, GroupState } from '../state.ts';
 import { LONGEST_DETAIL, stageOf, withStage } from './course.ts';
-import { changed } from './happening.ts';
+import { judgeWait } from './follow.ts';
+import { changed, type Happening } from './happening.ts';
 import { withPast } from './past.ts';
 import type { OutageRecord } from './schema.ts';
+import { isFirstStart } from './sums.ts';
 
 export type Modes = Readonly<{
   /** It gets no owner, or only one for a part of it. */
@@ -32,13 +34,13 @@ export function modesOf(state: ClusterState, group: GroupState): Modes {
   };
 }
 
-/** `by` is the operator of the entry, if that sets a mode. */
+/** Only an entry that sets a mode has `by` here. */
 export function followModes(
   before: OutageRecord,
   modes: Modes,
-  atMs: number,
-  by?: string,
+  entry: Pick<Happening, 'atMs' | 'index' | 'by'>,
 ): OutageRecord {
+  const { atMs, by } = entry;
   const { isStopped, mustLeave, isUnwatched = false } = modes;
   const record = followMaintenance(before, isUnwatched, atMs);
   const { present } = record;
@@ -50,8 +52,11 @@ export function followModes(
     return { ...record, present: { ...served, order: { detail: shortened(by, LONGEST_DETAIL) } } };
   }
   if (stageOf(present.outage) !== (isStopped ? 'node' : 'operator')) return record;
-  const outage = withStage(present.outage, isStopped ? 'operator' : 'node', atMs);
-  return changed({ ...record, present }, { outage, isOrdered: true });
+  const judged = isFirstStart(present.outage)
+    ? { ...record, present }
+    : judgeWait({ ...record, present }, entry);
+  const outage = withStage(judged.present.outage, isStopped ? 'operator' : 'node', atMs);
+  return changed(judged, { outage, isOrdered: true });
 }
 
 function followMaintenance(record: OutageRecord, isUnwatched: boolean, atMs: number): OutageRecord {

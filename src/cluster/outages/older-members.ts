@@ -2,7 +2,7 @@
 import type { Command } from '../command.ts';
 
 export function hasRecordFields(command: Command): boolean {
-  if ('account' in command || 'blockedMs' in command) return true;
+  if ('account' in command || 'waited' in command) return true;
   return (
     command.kind === 'serving' && command.timings.some(({ resource }) => resource !== undefined)
   );
@@ -13,8 +13,8 @@ export function withoutRecordFields(command: Command): Command {
     return { ...command, timings: command.timings.map(({ resource: _, ...timing }) => timing) };
   const {
     account: _,
-    blockedMs: __,
+    waited: __,
     ...older
-  } = command as Command & Record<'account' | 'blockedMs', unknown>;
+  } = command as Command & Record<'account' | 'waited', unknown>;
   return older as Command;
 }

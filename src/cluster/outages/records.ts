@@ -43,16 +43,15 @@ export function withOutagesRecorded(
   const line = after.history.at(-1);
   if (after.level < RECORD_LEVEL || line === undefined) return after;
   const { atMs, group: name, event } = line;
-  const said = command as Said & Partial<Pick<CommandOf<'assign'>, 'blockedMs' | 'timings'>>;
+  const said = command as Said & Partial<Pick<CommandOf<'assign'>, 'waited' | 'timings'>>;
   const inMode = (record: OutageRecord | null, group: GroupState) =>
     record === null || atMs === undefined
       ? record
-      : followModes(
-          record,
-          modesOf(after, group),
+      : followModes(record, modesOf(after, group), {
           atMs,
-          OF_MODES.includes(event) ? said.by : undefined,
-        );
+          index: line.index,
+          by: OF_MODES.includes(event) ? said.by : undefined,
+        });
   if (before.level < RECORD_LEVEL)
     return withAll(after, (group) => inMode(replayed(after, group), group));
   if (name === null) {
@@ -64,8 +63,8 @@ export function withOutagesRecorded(
     return after.outages ? { ...after, outages: without(after.outages, name) } : after;
   if (atMs === undefined) return after;
   // The line has only the first timings of a large group.
-  const { by, account, blockedMs, timings = [] } = said;
-  const happening = { ...line, atMs, cause: causeOf(line, said), by, account, blockedMs, timings };
+  const { by, account, waited, timings = [] } = said;
+  const happening = { ...line, atMs, cause: causeOf(line, said), by, account, waited, timings };
   return withRecord(after, name, inMode(follow(recordOf(after, name), happening), group));
 }
 

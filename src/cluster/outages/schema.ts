@@ -43,6 +43,10 @@ export const accountSchema = fields({
 });
 export type Account = z.infer<typeof accountSchema>;
 
+/** What the leader has waited for last, before it assigned a group. */
+export const waitSchema = fields({ code: name, lastedMs: finite });
+export type Wait = z.infer<typeof waitSchema>;
+
 /** `takeover` counts the takeovers of the outage from 1. It is 0 for a stop, and for a start that did not serve. */
 const stepSchema = fields({ ...stepFields, node: name, atMs: finite, takeover: counter });
 export type Step = z.infer<typeof stepSchema>;

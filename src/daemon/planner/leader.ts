@@ -28,7 +28,7 @@ import { type Effect, log } from '../effects.ts';
 import type { NodeEvent, OfKind } from '../events.ts';
 import { expiredInvitations } from '../members/invitations.ts';
 import { MembershipReconciler } from '../members/membership-reconciler.ts';
-import { withBlockedTime } from '../raft/outage-dates.ts';
+import { withWait } from '../raft/outage-dates.ts';
 import { MajorityWatch } from './majority-watch.ts';
 
 type Settled = {
@@ -231,9 +231,7 @@ export class Leader extends Part<
     }
     const input = this.plannerInput(term, now, wallMs);
     const output = plan(input);
-    const proposals = output.proposals.map((proposal) =>
-      withBlockedTime(proposal, term.focus, now),
-    );
+    const proposals = output.proposals.map((proposal) => withWait(proposal, term.focus, now));
     term.groupAges.lost(output.lost, now, input.focus);
     term.focus.planned(input, output);
     const known = new Set(this.refused.map(({ key, code }) => `${key} ${code}`));

@@ -39,12 +39,12 @@ export function forAllMembers(command: Command, { level }: ClusterState): Comman
   return level < RECORD_LEVEL && hasRecordFields(command) ? withoutRecordFields(command) : command;
 }
 
-/** An assignment says how long no node could take the group. Call it before the focus learns of the new plan. */
-export function withBlockedTime(proposal: Proposal, focus: Focus, now: Millis): Proposal {
+/** An assignment says what it has waited for. Call it before the focus learns of the new plan. */
+export function withWait(proposal: Proposal, focus: Focus, now: Millis): Proposal {
   const { command } = proposal;
-  const blockedMs = command.kind === 'assign' ? focus.blockedMs(command.group, now) : 0;
-  if (command.kind !== 'assign' || blockedMs === 0) return proposal;
-  return { ...proposal, command: { ...command, blockedMs } };
+  if (command.kind !== 'assign') return proposal;
+  const waited = focus.waitOf(command.group, now);
+  return waited === null ? proposal : { ...proposal, command: { ...command, waited } };
 }
 
 /** The leader adds what it knows to a command that ends a group's service, unless the owner has done so. */

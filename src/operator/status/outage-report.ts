@@ -2,7 +2,7 @@
 
 import { lastServedMs } from '../../cluster/outages/beginning.ts';
 import { beginOutage, stageOf, withStart } from '../../cluster/outages/course.ts';
-import { blocked, firstStart } from '../../cluster/outages/follow.ts';
+import { firstStart, judgeWait } from '../../cluster/outages/follow.ts';
 import { unpack } from '../../cluster/outages/packing.ts';
 import type { Cause, OpenOutage, OutageRecord } from '../../cluster/outages/schema.ts';
 import { isFirstStart, isPlanned, YEAR_MS } from '../../cluster/outages/sums.ts';
@@ -101,13 +101,15 @@ function stillServes({ present }: OutageRecord, { group }: Seen): boolean {
  */
 function withPresent(record: OutageRecord | null, seen: Seen): OutageRecord | null {
   const { group, isQuorate, nowMs } = seen;
-  const isRefused = isQuorate && isBlocked(group);
-  const waitedMs = Math.round(group.wait?.lastedMs ?? 0);
-  if (record === null)
-    return isRefused ? blocked(firstStart(nowMs - waitedMs, 0), waitedMs, 0) : null;
+  const waited = isQuorate ? group.wait : undefined;
+  const now = { atMs: nowMs, index: 0, waited };
+  if (record === null) {
+    const isRefused = waited !== undefined && isBlocked(group);
+    return isRefused ? judgeWait(firstStart(nowMs - Math.round(waited.lastedMs), 0), now) : null;
+  }
   const { present } = record;
   if (present.kind === 'down')
-    return isRefused ? blocked({ ...record, present }, waitedMs, 0) : record;
+    return isFirstStart(present.outage) ? record : judgeWait({ ...record, present }, now);
   if (servesClients(group)) return record;
   const { owner: from, epoch, sinceMs } = present;
   const startMs = Math.round(

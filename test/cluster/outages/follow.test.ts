@@ -118,7 +118,7 @@ describe.each([RECORD_LEVEL, MINIMUM_LEVEL])('at feature level %i', (level) => {
 
   it('a graceful stop is planned, unless its owner then reports a failure', () => {
     const cluster = serving().stop(3_000, { unservedMs: 100 });
-    expect(cluster.newest()).toMatchObject({ isPlanned: true, cause: { kind: 'shutdown' } });
+    expect(cluster.newest(3_000)).toMatchObject({ isPlanned: true, cause: { kind: 'shutdown' } });
     expect(cluster.fail(3_001).newest()).toMatchObject({
       isPlanned: false,
       cause: { kind: 'failure' },
@@ -220,14 +220,32 @@ describe('what only the newer reports say', () => {
       .stop(2_100);
     cluster
       .mode(3_000, 'online')
-      .assign(3_000 + blockedMs, 'n2', { blockedMs })
+      .assign(3_000 + blockedMs, 'n2', {
+        waited: { code: 'NO_ELIGIBLE_NODE', lastedMs: blockedMs },
+      })
       .serve(3_130 + blockedMs);
     expect(cluster.outages()).toEqual(expected);
   });
 
+  it('a graceful stop after which no node takes the group stays unplanned, whoever ends the wait', () => {
+    const unowned = () => DatedCluster.serving().stop(3_000, { unservedMs: 100 });
+    const failed = { isPlanned: false, setback: { kind: 'blocked' } };
+    expect(unowned().newest(20_000)).toMatchObject(failed);
+    expect(unowned().mode(20_000, 'standby').newest()).toMatchObject(failed);
+    // A new leader knows of no wait.
+    expect(unowned().assign(20_000, 'n2').serve(20_100).newest()).toMatchObject(failed);
+    const waited = { code: 'WAITS_FOR_GROUP', lastedMs: 16_900 };
+    expect(unowned().assign(20_000, 'n2', { waited }).serve(20_100).newest().isPlanned).toBe(true);
+  });
+
   it('a first start that has waited for the checks of the nodes is no outage', () => {
     const cluster = new DatedCluster().at(100, { kind: 'set-level', level: RECORD_LEVEL });
-    expect(cluster.assign(20_000, 'n1', { blockedMs: 15_000 }).serve(20_100).outages()).toEqual([]);
+    expect(
+      cluster
+        .assign(20_000, 'n1', { waited: { code: 'NO_ELIGIBLE_NODE', lastedMs: 15_000 } })
+        .serve(20_100)
+        .outages(),
+    ).toEqual([]);
   });
 
   it.each([null, 800])(
