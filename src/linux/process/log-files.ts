@@ -13,13 +13,31 @@ const FALLOC_FL_COLLAPSE_RANGE = 0x08;
 const COPY_BYTES = 1024 * 1024;
 
 /** A missing file is empty. */
-export async function sizeOf(path: string): Promise<number> {
+async function measure(path: string): Promise<{ size: number; blocks: number }> {
   try {
-    return (await stat(path)).size;
+    return await stat(path);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return 0;
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return { size: 0, blocks: 0 };
     throw error;
   }
+}
+
+export async function sizeOf(path: string): Promise<number> {
+  return (await measure(path)).size;
+}
+
+/**
+ * The size without holes. A program that has opened /dev/stdout for itself does not append. After a rotation it writes
+ * on at its old offset, so the file has a hole and is as long as before.
+ */
+export async function usedBytesOf(path: string): Promise<number> {
+  const { size, blocks } = await measure(path);
+  return Math.min(size, blocks * 512);
+}
+
+/** Such a hole reads as zeros, which no program has printed. */
+export function withoutHoles(text: string): string {
+  return text.replace(/\0{16,}/g, '');
 }
 
 /** A negative offset counts from the end of the file. */

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import type { Clock } from '../../lib/clock.ts';
 import type { Millis } from '../../lib/ids.ts';
 import { readdir, rm, stat, statfs } from '../files.ts';
-import { sizeOf } from './log-files.ts';
+import { usedBytesOf } from './log-files.ts';
 import { ProgramLog } from './program-log.ts';
 
 const MIB = 1024 * 1024;
@@ -63,7 +63,7 @@ export class LogKeeper {
   async freeUpSpace(freeBytes: number): Promise<void> {
     const mostBytes = shareOf(freeBytes);
     await this.#forEachLog(async (log) => {
-      if ((await sizeOf(log.path)) > mostBytes) await log.rotate(0);
+      if ((await usedBytesOf(log.path)) > mostBytes) await log.rotate(0);
       await log.dropOlder(mostBytes);
     });
   }
@@ -92,11 +92,11 @@ export class LogKeeper {
     const look = { atMs: clock.now(), freeBytes };
     this.#last = look;
     await this.#forEachLog(async (log) => {
-      if ((await sizeOf(log.path)) <= mostBytes) return;
+      if ((await usedBytesOf(log.path)) <= mostBytes) return;
       await this.#rotate(log, mostBytes);
       // The space that the rotation has freed must not hide what the program goes on printing.
       look.freeBytes = await this.#freeBytes();
-      if ((await sizeOf(log.path)) > mostBytes) this.#last = null;
+      if ((await usedBytesOf(log.path)) > mostBytes) this.#last = null;
     });
   }
 

@@ -29,7 +29,15 @@ import {
 } from '../files.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
 import { SingleFlight } from '../single-flight.ts';
-import { BLOCK_BYTES, bytesOf, collapse, copy, LOG_MODE, sizeOf } from './log-files.ts';
+import {
+  BLOCK_BYTES,
+  bytesOf,
+  collapse,
+  copy,
+  LOG_MODE,
+  sizeOf,
+  withoutHoles,
+} from './log-files.ts';
 
 /** Some programs end when they cannot print: on a full disk these would never start again. */
 const LEAST_FREE_BYTES = 1024 * 1024;
@@ -124,7 +132,7 @@ export class ProgramLog {
   async tail(since: number, mostBytes: number): Promise<string> {
     try {
       const { bytes } = await this.read(({ end }) => Math.max(since, end - mostBytes), mostBytes);
-      return bytes.toString().replace(OWN_LINES, '');
+      return withoutHoles(bytes.toString()).replace(OWN_LINES, '');
     } catch {
       return ''; // the caller still learns how the program ended
     }

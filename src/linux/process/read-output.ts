@@ -1,5 +1,6 @@
 /** Reads a program's output piece by piece, from its log file or from the journal. An empty cursor gives the end. */
 import { HoldfastError } from '../../lib/error.ts';
+import { withoutHoles } from './log-files.ts';
 import type { Extent, ProgramLog } from './program-log.ts';
 import { run } from './run.ts';
 
@@ -26,7 +27,7 @@ export async function readLog(log: ProgramLog, cursor: string): Promise<Piece> {
   const length = (cursor !== '' && bytes.lastIndexOf(NEWLINE) + 1) || bytes.length;
   const beginsInLine = cursor === '' && start > 0 && !hasGap;
   const begin = beginsInLine ? bytes.subarray(0, -1).indexOf(NEWLINE) + 1 : 0;
-  const text = (hasGap ? GAP : '') + bytes.toString('utf8', begin, length);
+  const text = (hasGap ? GAP : '') + withoutHoles(bytes.toString('utf8', begin, length));
   return { text, cursor: `p=${start + length}`, hasMore };
 }
 

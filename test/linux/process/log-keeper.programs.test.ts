@@ -1,10 +1,20 @@
 /** When the keeper rotates and removes logs. `e2e/output.programs.test.ts` has it in a daemon. */
-import { mkdirSync, readdirSync, statSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { LogKeeper } from '../../../src/linux/process/log-keeper.ts';
 import { ProgramLog } from '../../../src/linux/process/program-log.ts';
+import { readLog } from '../../../src/linux/process/read-output.ts';
 import { scratch } from '../../tools/scratch.ts';
 import { until } from '../../tools/until.ts';
 
@@ -38,7 +48,7 @@ test('a log that no resource knows is rotated, and one that floods keeps less', 
   const directory = scratch('holdfast-output-');
   const path = aLog(directory, 'leftover', '');
   const short = aLog(directory, 'quiet', 'a line\n');
-  truncateSync(path, 100 * MIB);
+  writeFileSync(path, Buffer.alloc(100 * MIB, 'x'));
   // No time passes, so only the drop of the free space can cause the second look.
   const stillClock = { ...clock, now: () => 0 };
   const keeper = new LogKeeper({ clock: stillClock, directory, isWanted: () => true });
@@ -55,6 +65,22 @@ test('a log that no resource knows is rotated, and one that floods keeps less', 
   };
   await until(isFlooded, { what: 'a rotation that keeps less' });
   expect(readdirSync(join(short, '..'))).toEqual(['app.log']);
+});
+
+test('the hole of a program that does not append is neither rotated again nor shown', async () => {
+  const directory = scratch('holdfast-output-');
+  const path = aLog(directory, 'script', '');
+  const stdout = openSync(path, 'w');
+  onTestFinished(() => closeSync(stdout));
+  writeSync(stdout, 'an old line\n'.repeat(100_000));
+  const keeper = new LogKeeper({ clock, directory, isWanted: () => true });
+  await ProgramLog.at(path).rotate(MIB / 4);
+  writeSync(stdout, 'a new line\n');
+  const before = [path, `${path}.1`].map((file) => statSync(file).size);
+  expect(before[0]).toBeGreaterThan(MIB);
+  await keeper.freeUpSpace(2 * MIB);
+  expect([path, `${path}.1`].map((file) => statSync(file).size)).toEqual(before);
+  expect((await readLog(ProgramLog.at(path), '')).text).toBe('a new line\n');
 });
 
 test("on a full disk a log keeps its last lines, which do not pass for the next program's", async () => {
