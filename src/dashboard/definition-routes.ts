@@ -14,7 +14,7 @@ import { yamlText } from '../config/yaml-text.ts';
 import { HoldfastError } from '../lib/error.ts';
 import type { ApplyAnswer } from '../operator/api/operator.ts';
 import { whileGroupExists } from '../operator/results/goals.ts';
-import { goalOfChanges } from '../operator/results/order-goals.ts';
+import { goalOfChanges, refuseReplaced } from '../operator/results/order-goals.ts';
 import { checked } from '../operator/server/http.ts';
 import { type Asked, follow, status } from './asked.ts';
 import { mistakesOfResource, placedRefusal, refuseOtherSubjects } from './edit-mistakes.ts';
@@ -55,7 +55,11 @@ export async function define(asked: Asked) {
   if (!safety.dryRun) {
     const applied = changes[0]?.definitions?.after ?? group;
     follow(asked, {
-      finish: (reach) => reach(whileGroupExists(name, goalOfChanges(changes, [name]))),
+      async finish(reach) {
+        const lines = await reach(whileGroupExists(name, goalOfChanges(changes, [name])));
+        await refuseReplaced(changes, async () => (await daemon.get('snapshot', {})).data.state);
+        return lines;
+      },
       remarks: async (failure) => ({
         mistakes: failure === null ? [] : mistakesOfResource(source, failure),
         ...(await revisionLeftBy(asked, applied, seen ?? '')),

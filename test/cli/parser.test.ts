@@ -25,7 +25,7 @@ it('no option of any command drops a value, unless it sets a default', () => {
       const isOwnName =
         option.long === '--node' && command.helpInformation().includes('--config <');
       if (DEFAULTS.test(option.long ?? '') || isOwnName) continue;
-      const value = option.argChoices?.[0] ?? (option.flags.includes('duration') ? '1s' : '1');
+      const value = option.argChoices?.[0] ?? (/duration|<time>/.test(option.flags) ? '1s' : '1');
       const give = () => command.parseOptions([`${option.long}=${value}`]);
       give();
       if (Array.isArray(command.getOptionValue(option.attributeName()))) {

@@ -67,7 +67,7 @@ async function until(holds: () => boolean): Promise<void> {
 }
 
 function breaks(): void {
-  const what = { resource: 'pool', code: 'OCF_FAILED', detail: 'one of\ntwo legs' };
+  const what = { resource: 'pool', code: 'OCF_FAILED', detail: 'one of two legs' };
   const epoch = pool()?.epoch ?? 0;
   cluster.machine('node1').runtime.post({ kind: 'broken', group: 'pool', epoch, ...what });
 }

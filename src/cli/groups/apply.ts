@@ -149,7 +149,7 @@ async function make(
   if (dryRun) return printResult(context, asked, []);
   // A dry run waits for nothing, and saves the time to load these.
   const { awaitResult } = await import('../../operator/results/await-result.ts');
-  const { goalOfChanges } = await import('../../operator/results/order-goals.ts');
+  const { goalOfChanges, refuseReplaced } = await import('../../operator/results/order-goals.ts');
   const follows = groups.filter((group) => !unready.includes(group));
   const next = unready.map(
     (group) => `${group} waits for its mirror; next: holdfast mirror create ${group}`,
@@ -162,6 +162,7 @@ async function make(
   }
   const answer = await send({ yes, ...(revisions && { revisions }) });
   const results = [...(await awaitResult(context, options, goal)), ...next];
+  if (options.wait) await refuseReplaced(answer.data.changes, () => stateOf(context));
   const accepted = 'accepted; `holdfast status` shows the result';
   return printResult(context, answer, results.length > 0 ? results : [accepted]);
 }

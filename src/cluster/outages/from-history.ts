@@ -12,29 +12,58 @@ import type { OutageRecord } from './schema.ts';
 
 const ENDINGS = ['released', 'assigned', 'stopped', 'takeover-failed', 'expired'];
 
-/** `lines` are those of the group. `oldestMs` is the date of the oldest line of the whole history. */
+type Known = Readonly<{
+  /** Those about the group, and those that set the mode of the cluster or of a node. */
+  lines: readonly HistoryEntry[];
+  /** The date of the oldest line of the whole history. */
+  oldestMs: number;
+  isMaintainedNow: boolean;
+}>;
+
 export function recordFromHistory(
   group: Pick<GroupState, 'phase' | 'owner' | 'epoch' | 'upTo'>,
-  lines: readonly HistoryEntry[],
-  oldestMs: number,
+  { lines, oldestMs, isMaintainedNow }: Known,
 ): OutageRecord | null {
   const own = lines.slice(lines.findLastIndex(({ event }) => event === 'deleted') + 1);
   const forgotten = serviceBefore(group, own);
-  let record =
-    forgotten &&
-    newRecord(oldestMs, { kind: 'served', ...forgotten, sinceMs: oldestMs, isOlder: true });
+  const wasMaintained = isMaintainedNow && !own.some(beginsMaintenance);
+  let record = forgotten && {
+    ...newRecord(oldestMs, { kind: 'served', ...forgotten, sinceMs: oldestMs, isOlder: true }),
+    ...(wasMaintained && { unwatchedSinceMs: oldestMs }),
+  };
   let isStopped = false;
+  const maintained = new Set<string>();
   for (const line of own) {
-    const { atMs, event, reason, detail } = line;
+    const { atMs, event, reason, detail, index } = line;
     if (atMs === undefined) continue;
     if (event === 'released' || event === 'serving')
       isStopped = event === 'released' ? reason === 'boot' : line.upTo !== undefined;
-    if (event === 'assigned' || (event === 'mode' && detail.startsWith('online,')))
+    if (
+      event === 'assigned' ||
+      (event === 'mode' && line.node === null && detail.startsWith('online,'))
+    )
       isStopped = false;
-    record = follow(record, { ...line, atMs, cause: causeOf(line, saidIn(line)) });
-    record &&= followModes(record, { isStopped }, { atMs, index: line.index });
+    if (event === 'mode') maintained[beginsMaintenance(line) ? 'add' : 'delete'](subjectOf(line));
+    if (line.group !== null)
+      record = follow(record, { ...line, atMs, cause: causeOf(line, saidIn(line)) });
+    const owner = record?.present.kind === 'served' ? record.present.owner : '';
+    const isUnwatched =
+      wasMaintained ||
+      [...maintained].some((subject) => subject.startsWith('/') || subject === owner);
+    record &&= followModes(record, { isStopped, isUnwatched }, { atMs, index });
   }
   return record;
+}
+
+function beginsMaintenance({ event, detail }: HistoryEntry): boolean {
+  return event === 'mode' && /^maintenance(,| of)/.test(detail);
+}
+
+/** The name of a node, or a path: `/` for the cluster, `/GROUP/` or `/GROUP/RESOURCE`. */
+function subjectOf({ node, group, detail }: HistoryEntry): string {
+  return (
+    node ?? `/${group === null ? '' : `${group}/${/^\w+ of ([^,]+),/.exec(detail)?.[1] ?? ''}`}`
+  );
 }
 
 /** The service that went on when the history begins. Null: there was none, or the history does not say. */

@@ -20,15 +20,20 @@ export function recordOf(state: ClusterState, name: string): OutageRecord | null
 
 const replays = onceForEach((history: readonly HistoryEntry[]) => ({
   lines: Map.groupBy(history, ({ group }) => group),
+  modes: history.filter(({ group, event }) => group === null && event === 'mode'),
   oldestMs: history.find(({ atMs }) => atMs !== undefined)?.atMs,
   records: new Map<string, OutageRecord | null>(),
 }));
 
-function replayed({ history }: ClusterState, group: GroupState): OutageRecord | null {
-  const { lines, oldestMs, records } = replays(history);
+function replayed(state: ClusterState, group: GroupState): OutageRecord | null {
+  const { lines, modes, oldestMs, records } = replays(state.history);
   if (oldestMs === undefined) return null;
   return records.getOrInsertComputed(group.definition.group, (name) =>
-    recordFromHistory(group, lines.get(name) ?? [], oldestMs),
+    recordFromHistory(group, {
+      lines: [...(lines.get(name) ?? []), ...modes].sort((a, b) => a.index - b.index),
+      oldestMs,
+      isMaintainedNow: modesOf(state, group).isUnwatched === true,
+    }),
   );
 }
 

@@ -1,5 +1,8 @@
 /** Chooses the goal for an order whose effect depends on the cluster: a change of mode, and new definitions. */
 import type { Mode } from '../../cluster/command.ts';
+import type { ClusterState } from '../../cluster/state.ts';
+import { isRevisionOf, revisionOf } from '../../cluster/wanted/revisions.ts';
+import { HoldfastError } from '../../lib/error.ts';
 import type { ApplyAnswer, GroupStatus, ModeSubject } from '../api/operator.ts';
 import {
   allSettles,
@@ -50,4 +53,21 @@ export function goalOfChanges(changes: ApplyAnswer['changes'], awaited: readonly
     ...keepingDefinitions(redefined, follow)(status),
     ...groupsVanish(gone)(status),
   ];
+}
+
+/**
+ * The goal sees only that a group runs as it is defined. So check afterwards that the definition is still this one.
+ * @throws {HoldfastError} COMMAND_OVERTAKEN
+ */
+export async function refuseReplaced(
+  changes: ApplyAnswer['changes'],
+  readState: () => Promise<ClusterState>,
+): Promise<void> {
+  const edits = changes.flatMap(({ definitions }) => definitions?.after ?? []);
+  if (edits.length === 0) return;
+  const state = await readState();
+  const replaced = edits.filter((edit) => !isRevisionOf(revisionOf(state, edit.group) ?? '', edit));
+  if (replaced.length === 0) return;
+  const detail = `another command has changed ${replaced.map(({ group }) => group).join(', ')} since this edit`;
+  throw new HoldfastError('COMMAND_OVERTAKEN', { detail });
 }

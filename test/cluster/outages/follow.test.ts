@@ -177,6 +177,20 @@ describe.each([RECORD_LEVEL, MINIMUM_LEVEL])('at feature level %i', (level) => {
     expect(cluster.assign(9_010, 'n1').serve(9_100).outages()).toEqual(['2000-9100 outage on n1']);
   });
 
+  it.each([
+    [{ kind: 'cluster' }, 3_000],
+    [{ kind: 'group', group: 'web' }, 3_000],
+    [{ kind: 'resource', group: 'web', resource: 'app' }, 3_000],
+    [{ kind: 'node', node: 'n1' }, 3_000],
+    [{ kind: 'node', node: 'n2' }, 0],
+  ] as const)('the maintenance of %j makes %i ms unknown', (subject, unknownMs) => {
+    const cluster = serving().mode(2_000, 'maintenance', subject).mode(5_000, 'online', subject);
+    expect(cluster.report(9_000).availability).toMatchObject({
+      unknownMs,
+      servedMs: 8_000 - unknownMs,
+    });
+  });
+
   it('a deleted group leaves nothing to a new one with its name', () => {
     const cluster = stopped().at(3_000, { kind: 'delete-group', group: 'web', by: 'ann' });
     cluster.at(4_000, {

@@ -1,7 +1,7 @@
 /** The dashboard's editor names each mistake at its line, and never loses its text. Real daemons, a real browser. */
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { LIMIT_MS } from '../support/workspace.ts';
+import { LIMIT_MS, on } from '../support/workspace.ts';
 import { misfitsOf, picture, violationsOf } from './browser.ts';
 import {
   HERE,
@@ -123,6 +123,20 @@ test('a failed edit that stays in force can be corrected in the same editor', as
   await picture(page, 'preview');
   await press(page, 'Apply');
   await textWith(page, '#notices', /Edit web: done\s+web is served/);
+});
+
+test('an edit that a colleague takes back while it hangs has failed, and keeps its text', async () => {
+  const page = await stage.open();
+  const hanging = FAILING.replace(
+    /command: .*/,
+    "command: [/bin/sleep, '600']\n        readiness: {command: [/bin/false]}\n        start-timeout: 90s",
+  );
+  const typed = await type(page, (text) => text + hanging);
+  await apply(page);
+  await textWith(page, '#dialog-progress', 'starting extra');
+  expect((await on(stage.cluster, 'node1', 'apply', '--rollback', WEB, '--yes')).status).toBe(0);
+  await textWith(page, '#dialog-error', `another command has changed ${WEB}`);
+  expect(await textOf(page)).toContain(typed.slice(-hanging.length));
 });
 
 test('a resource that is added after the preview is not deleted', async () => {

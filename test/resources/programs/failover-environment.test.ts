@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';
 import { leftBehind } from '../../../src/cluster/predecessor.ts';
 import type { ClusterState } from '../../../src/cluster/state.ts';
+import { forAllMembers } from '../../../src/daemon/raft/outage-dates.ts';
 import { GroupResources } from '../../../src/owner/group-resources.ts';
 import type { RunEffect } from '../../../src/owner/run-types.ts';
 import { failoverEnvironment } from '../../../src/resources/programs/failover-environment.ts';
@@ -75,7 +76,7 @@ class Ownership {
 /** The commands of this owner are committed, except those that only explain a failure. */
 function committed(state: ClusterState, { commands }: Ownership): ClusterState {
   const reports = commands.filter(({ kind }) => kind !== 'takeover-failed' && kind !== 'repair');
-  return applyAll(state, ...reports);
+  return applyAll(state, ...reports.map((report) => forAllMembers(report, state)));
 }
 
 function given(state: ClusterState, node: string): ClusterState {
