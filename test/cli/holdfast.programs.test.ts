@@ -18,7 +18,7 @@ describe('a question', () => {
     [['status'], 'leader node2', ['status', { current: false }]],
     [['members'], 'node3 (here)', ['status', { current: false }]],
     [['groups', '--current'], 'ledger', ['status', { current: true }]],
-    [['timeline', 'ledger'], 'fence', ['timelines', { group: 'ledger' }]],
+    [['timeline', 'ledger'], 'fence', ['timelines', { group: 'ledger', limit: 1 }]],
     [['history', '--limit', '2'], 'served by node2', ['history', { limit: 2 }]],
     [
       ['history', '--node', 'node1'],

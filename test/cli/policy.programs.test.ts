@@ -260,7 +260,15 @@ describe('apply', () => {
       '~ group web  INTERRUPTS SERVICE\n    resource disk: removed, disk\n',
     );
     expect(refused.stderr).toContain('WOULD_INTERRUPT');
-    expect((await ask('apply', '-f', path, '--yes')).code).toBe(0);
+    expect((await ask('apply', '-f', path, '--yes', '--no-wait')).code).toBe(0);
+  });
+
+  it('fails if the group has another definition when the wait ends', async () => {
+    // This daemon accepts each change, and keeps its state.
+    const path = file('g.yaml', 'groups:\n  - { name: web, resources: [] }\n');
+    const { code, stderr } = await ask('apply', '-f', path, '--yes');
+    expect(code).toBe(1);
+    expect(stderr).toContain('another command has changed web');
   });
 
   it('says everything that is wrong with the file, and asks for nothing', async () => {

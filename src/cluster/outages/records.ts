@@ -1,15 +1,19 @@
 /** Keeps the records of all groups in the replicated state. No decision reads them. */
 import { onceForEach } from '../../lib/map.ts';
+import { isQueued } from '../../lib/outage.ts';
 import { withEntry, without } from '../apply/result.ts';
 import type { Command, CommandOf } from '../command.ts';
 import { RECORD_LEVEL } from '../level.ts';
+import { groupsNeededBy } from '../policy.ts';
 import { groupOf, lookup } from '../queries.ts';
 import type { ClusterState, GroupState, HistoryEntry } from '../state.ts';
 import { causeOf, type Said } from './causes.ts';
 import { decided, follow } from './follow.ts';
 import { recordFromHistory } from './from-history.ts';
 import { followModes, modesOf } from './modes.ts';
-import type { OutageRecord } from './schema.ts';
+import { unpack } from './packing.ts';
+import type { OutageRecord, Wait } from './schema.ts';
+import { isPlanned } from './sums.ts';
 
 /** Null: the group has never had an owner, or the history of an older release has forgotten it. */
 export function recordOf(state: ClusterState, name: string): OutageRecord | null {
@@ -68,9 +72,30 @@ export function withOutagesRecorded(
     return after.outages ? { ...after, outages: without(after.outages, name) } : after;
   if (atMs === undefined) return after;
   // The line has only the first timings of a large group.
-  const { by, account, waited, timings = [] } = said;
+  const { by, account, timings = [] } = said;
+  const waited = withoutFalseExcuse(after, name, said.waited, atMs);
   const happening = { ...line, atMs, cause: causeOf(line, said), by, account, waited, timings };
   return withRecord(after, name, inMode(follow(recordOf(after, name), happening), group));
+}
+
+/** To wait for another group is a part of a plan, unless that group has failed. */
+export function withoutFalseExcuse<W extends Wait>(
+  state: ClusterState,
+  name: string,
+  wait: W | undefined,
+  atMs: number,
+): W | undefined {
+  const group = groupOf(state, name);
+  if (wait === undefined || group === null || !isQueued(wait.code)) return wait;
+  const hasFailed = (needed: string): boolean => {
+    const record = recordOf(state, needed);
+    if (record === null) return false;
+    if (record.present.kind === 'down') return !isPlanned(record.present.outage);
+    return unpack(record.past).outages.some(
+      (outage) => !isPlanned(outage) && outage.endMs > atMs - wait.lastedMs,
+    );
+  };
+  return groupsNeededBy(group.definition).some(hasFailed) ? undefined : wait;
 }
 
 /** Adds the leader's phase `decide`, which comes in an entry of its own. */

@@ -1,5 +1,5 @@
 /** The operations that change nothing. They read the driver directly, or ask other nodes. */
-import { recordOf } from '../../cluster/outages/records.ts';
+import { recordOf, withoutFalseExcuse } from '../../cluster/outages/records.ts';
 import { groupOf, memberOf } from '../../cluster/queries.ts';
 import type { Runtime } from '../../daemon/runtime.ts';
 import { HoldfastError } from '../../lib/error.ts';
@@ -75,7 +75,14 @@ export const outages: Operation<'outages'> = async ({ runtime }, { group, limit,
   const envelope = labelled(runtime, null, 'unasked');
   const drafts = await mapInSlices(
     groupStatuses(runtime, moment, only),
-    (status) => draftReport(recordOf(state, status.group), { ...seen, group: status }, question),
+    (status) => {
+      const wait = withoutFalseExcuse(state, status.group, status.wait, seen.nowMs);
+      return draftReport(
+        recordOf(state, status.group),
+        { ...seen, group: { ...status, wait } },
+        question,
+      );
+    },
     pauseOf(runtime),
   );
   return {

@@ -1,9 +1,11 @@
 /** Which outages the entries of the log make. Each case also runs on the history of the previous release. */
 import { describe, expect, it } from 'vitest';
+import type { GroupDefinition } from '../../../src/cluster/definition.ts';
 import { MINIMUM_LEVEL, RECORD_LEVEL } from '../../../src/cluster/level.ts';
 import { recordOf } from '../../../src/cluster/outages/records.ts';
+import { DEFAULT_POLICY } from '../../../src/cluster/policy.ts';
 import { causesText } from '../../../src/operator/explain/outage.ts';
-import { definition, onN1 } from '../a-cluster.ts';
+import { assign, definition, onN1 } from '../a-cluster.ts';
 import { DatedCluster, SILENCE } from './a-record.ts';
 
 describe.each([RECORD_LEVEL, MINIMUM_LEVEL])('at feature level %i', (level) => {
@@ -250,6 +252,22 @@ describe('what only the newer reports say', () => {
     expect(unowned().assign(20_000, 'n2').serve(20_100).newest()).toMatchObject(failed);
     const waited = { code: 'WAITS_FOR_GROUP', lastedMs: 16_900 };
     expect(unowned().assign(20_000, 'n2', { waited }).serve(20_100).newest().isPlanned).toBe(true);
+  });
+
+  it.each([
+    [false, true],
+    [true, false],
+  ])('a group waits for one that has failed: %s; it is planned: %s', (hasFailed, isPlanned) => {
+    const cluster = DatedCluster.serving();
+    const define = (defined: GroupDefinition, expectedRevision: number) =>
+      cluster.at(1_500, { kind: 'define-group', definition: defined, expectedRevision, by: 'ann' });
+    define({ ...definition('db'), resources: [] }, 0);
+    define({ ...definition('web'), policy: { ...DEFAULT_POLICY, after: ['db'] } }, 1);
+    cluster.stop(3_000, { unservedMs: 100 }).at(4_000, assign('db', 0, 'n3'));
+    const db = { group: 'db', expectedEpoch: 2, node: 'n3' };
+    if (hasFailed) cluster.at(5_000, { kind: 'takeover-failed', ...db, code: 'X', detail: '' });
+    cluster.assign(20_000, 'n2', { waited: { code: 'WAITS_FOR_GROUP', lastedMs: 16_900 } });
+    expect(cluster.serve(20_100).newest()).toMatchObject({ isPlanned });
   });
 
   it('a first start that has waited for the checks of the nodes is no outage', () => {

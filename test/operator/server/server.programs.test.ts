@@ -147,8 +147,8 @@ describe('answers', () => {
     const last = await ask(socketPath, 'GET', '/v1/history?limit=1');
     expect(last.json).toMatchObject({ data: [{ index: 1041 }] });
     expect(daemon.asked).toEqual([
-      ['timelines', {}],
-      ['timelines', { group: 'ledger' }],
+      ['timelines', { limit: 200 }],
+      ['timelines', { group: 'ledger', limit: 200 }],
       ['history', { limit: 50 }],
       ['history', { limit: 1 }],
     ]);
