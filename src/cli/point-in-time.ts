@@ -23,7 +23,7 @@ export function pointInTime(
   now: Temporal.ZonedDateTime = Temporal.Now.zonedDateTimeISO(),
 ): number {
   try {
-    return Math.max(0, read(text.trim(), now));
+    return Math.max(0, read(text.trim().replace(/(?<=^| )\d:/, '0$&'), now));
   } catch (error) {
     if (error instanceof RangeError) throw new InvalidArgumentError(FORMS);
     throw error;

@@ -83,7 +83,7 @@ export class Proposals extends Part<
   /** The commit index when the other server was last there. */
   private sharedIndex = 0;
   /** When this node, if it leads, next confirms that the groups serve. */
-  private confirmAtMs: Millis | null = null;
+  private confirmAtMs: Millis = 0;
   /** Commands of other nodes that arrived in this turn. */
   private readonly forwarded: CommandEnvelope[] = [];
   /** Requests that this node appended in its current term, until they are applied. */
@@ -196,9 +196,10 @@ export class Proposals extends Part<
   private submitForPeople(now: Millis): void {
     this.backlog.push(...this.deferred.splice(0));
     const { config, raft } = this.node;
-    this.confirmAtMs ??= now + CONFIRM_EVERY_MS;
-    if (raft.leader !== config.node || now < this.confirmAtMs) return;
-    this.confirmAtMs = now + CONFIRM_EVERY_MS;
+    // A new leader has a failover to attend to, so it waits a whole period.
+    const isDue = raft.leader === config.node && now >= this.confirmAtMs;
+    if (isDue || raft.leader !== config.node) this.confirmAtMs = now + CONFIRM_EVERY_MS;
+    if (!isDue) return;
     const command = confirmation(this.node, now);
     // It is true only now, so it is tried once, and ends with the term.
     const asker = { kind: 'planner', key: 'still-served', term: raft.term } as const;
