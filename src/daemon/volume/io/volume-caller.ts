@@ -2,8 +2,6 @@
  * Makes the driver's calls of the volume port, and posts each result. A call that exceeds its time has failed. The next
  * call for that volume still waits until the late one has really ended.
  */
-
-import { cleanLine } from '../../../lib/clean-text.ts';
 import { WITHDRAWN } from '../../../lib/clock.ts';
 import { detailOf, HoldfastError, messageOf } from '../../../lib/error.ts';
 import type { Millis } from '../../../lib/ids.ts';
@@ -48,7 +46,7 @@ export class VolumeCaller {
     } catch (error) {
       failure = {
         code: error instanceof HoldfastError ? error.code : 'INTERNAL',
-        detail: cleanLine(detailOf(error)),
+        detail: detailOf(error),
       };
     }
     const { post } = this.#ports;
