@@ -1,14 +1,9 @@
 /** Reads the value of `--since` and `--until`. A time without a zone is local, as in `journalctl`. */
 import { InvalidArgumentError } from 'commander';
+import { UNIT_MS } from '../lib/duration.ts';
 
 const AGO = /^-?(\d+) ?(s|min|h|d|w)(?: ago)?$/;
-const UNIT_MS: Readonly<Record<string, number>> = {
-  s: 1_000,
-  min: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-  w: 7 * 86_400_000,
-};
+const AGO_UNIT_MS: Readonly<Record<string, number>> = { ...UNIT_MS, w: 7 * UNIT_MS.d };
 const DAYS_BACK: Readonly<Record<string, number>> = { today: 0, yesterday: 1 };
 const MONTHS = 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' ');
 /** As `holdfast history` prints it. */
@@ -33,7 +28,8 @@ export function pointInTime(
 /** @throws RangeError */
 function read(text: string, now: Temporal.ZonedDateTime): number {
   const [, amount, unit = ''] = AGO.exec(text) ?? [];
-  if (amount !== undefined) return now.epochMilliseconds - Number(amount) * (UNIT_MS[unit] ?? 0);
+  if (amount !== undefined)
+    return now.epochMilliseconds - Number(amount) * (AGO_UNIT_MS[unit] ?? 0);
   if (text === 'now') return now.epochMilliseconds;
   if (Object.hasOwn(DAYS_BACK, text))
     return now.subtract({ days: DAYS_BACK[text] ?? 0 }).startOfDay().epochMilliseconds;

@@ -1,9 +1,9 @@
 /** Chooses the time axis, and finds the owners between the outages. It uses no DOM, so its tests need no browser. */
+import { UNIT_MS } from '../../lib/duration.ts';
 import type { OutageReport } from '../../operator/api/operator.ts';
 
 export type Axis = Readonly<{ lengthMs: number; labels: readonly string[] }>;
 
-const UNIT_MS = { s: 1_000, min: 60_000, h: 3_600_000, d: 86_400_000 } as const;
 /** Each axis has four steps of this size. */
 const STEPS = [
   [5, 's'],
