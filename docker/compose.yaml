@@ -5,7 +5,7 @@
 #   docker compose exec client node ask.js     # who serves, asked at the floating address
 #   docker compose kill node1                  # and ask again
 #   docker compose down --volumes              # nothing is left
-# docs/try-with-docker.md goes through it, and a fourth node joins there.
+# docs/install/try-with-docker.md goes through it, and a fourth node joins there.
 # This is only for learning: the emulated disk has no authentication, and all nodes share one machine.
 
 x-node: &node

@@ -583,7 +583,7 @@ describe('each rule reports a file that breaks it', () => {
     ['a long front page', { path: 'README.md', text: 'x\n'.repeat(151) }, /151 lines/],
     [
       'a link to a heading that another page lacks',
-      { path: 'docs/x.md', text: '## Gone\n[the limits](limits.md#gone)' },
+      { path: 'docs/x.md', text: '## Gone\n[the limits](install/limits.md#gone)' },
       /limits.md#gone, which is no heading/,
     ],
     [

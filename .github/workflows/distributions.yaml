@@ -1,5 +1,5 @@
-# Runs the acceptance script on cloud images of other distributions, under KVM (see docs/distributions.md).
-# Change a row of the table of systems in docs/limits.md only after its job has passed.
+# Runs the acceptance script on cloud images of other distributions, under KVM (see docs/install/distributions.md).
+# Change a row of the table of systems in docs/install/limits.md only after its job has passed.
 name: distributions
 
 on:

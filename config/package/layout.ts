@@ -78,15 +78,13 @@ export async function layOut(
     copy(`config/systemd/${name}`, at(directory, name));
   }
   copy('config/udev/10-holdfast.rules', at('usr/lib/udev/rules.d/10-holdfast.rules'));
-  copy('src/lib/PROBLEMS.md', at(SHARED, 'PROBLEMS.md'));
   // The pages keep their places, so that their links to each other and to config/ work.
-  for (const page of globSync(['README.md', 'docs/*.md', 'docs/images/*', 'src/**/README.md'], {
+  for (const page of globSync(['README.md', 'docs/**/*.md', 'docs/images/*', 'src/**/README.md'], {
     cwd: root,
   })) {
     copy(page, at(DOCUMENTATION, page));
   }
   symlinkSync('../../holdfast', at(DOCUMENTATION, 'config'));
-  symlinkSync('../../../../holdfast/PROBLEMS.md', at(DOCUMENTATION, 'src/lib/PROBLEMS.md'));
   copyChangelog(at(DOCUMENTATION));
 
   const never = () => Promise.reject(new Error('the build runs no command'));
@@ -110,7 +108,7 @@ export async function layOutWitness(stage: string, version: string, native: Nati
   link(join(stage, 'usr/bin/holdfast-witness'), join(programs, 'witness'));
   const unit = 'holdfast-witness.service';
   copy(`config/package/witness/${unit}`, join(stage, UNITS, unit));
-  copy('docs/witness.md', join(documentation, 'README.md'));
+  copy('docs/configure/witness.md', join(documentation, 'README.md'));
   copyChangelog(documentation);
 }
 

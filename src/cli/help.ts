@@ -81,7 +81,7 @@ does anything; in a script, pass --yes. It never touches the data on the disks.
   apply: `The file may have any of these keys. Anything that the file does not mention stays as it is.
 
   groups: […]                      as \`holdfast show\` prints them
-  volumes: […]                     see /usr/share/doc/holdfast/docs/volumes.md
+  volumes: […]                     see /usr/share/doc/holdfast/docs/configure/volumes.md
   delete: [web]
   capacity: {node1: {memory: 8}}
   timeouts: {detection: 1s, lease: 6s}

@@ -1,4 +1,4 @@
-/** Reads `volumes:`, and checks them against the rest of the file. `docs/volumes.md` explains the keys. */
+/** Reads `volumes:`, and checks them against the rest of the file. `docs/configure/volumes.md` explains the keys. */
 import { resolve } from 'node:path';
 import type { VolumeDefinition } from '../cluster/definition.ts';
 import { lockNameFault } from '../cluster/name.ts';

@@ -1,6 +1,6 @@
 /**
  * Every code that an operator can meet, with its cause and its remedy. Each module has its table in `problems/`, and a
- * test checks that no code is in two of them. `PROBLEMS.md` is generated from them.
+ * test checks that no code is in two of them. The manual's list is generated from them.
  */
 import { PROBLEMS } from './all-problems.ts';
 

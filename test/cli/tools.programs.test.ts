@@ -37,7 +37,7 @@ const source = (path: string): string =>
 
 describe('the table of codes', () => {
   it('is current (else: npm run generate)', () => {
-    expect(source('lib/PROBLEMS.md')).toBe(`${problemTable()}\n`);
+    expect(source('../docs/reference/problems.md')).toBe(`${problemTable()}\n`);
   });
 
   it('has a row for each code, with cause and remedy', () => {
@@ -82,7 +82,7 @@ describe('the help', () => {
   });
 });
 
-it.each(['README.md', 'docs/mirror.md', 'docs/replicated.md'])(
+it.each(['README.md', 'docs/install/mirror.md', 'docs/install/replicated.md'])(
   'the commands of %s are accepted as written',
   (path) => {
     const page = source(`../${path}`).replaceAll('\\\n', '');

@@ -11,7 +11,8 @@ import { joinedFileText } from '../../src/config/new-file.ts';
 import { fileSchema } from '../../src/config/schema.ts';
 import { COMMON_DESCRIPTIONS } from '../../src/resources/manifest.ts';
 import { MANIFESTS } from '../../src/resources/manifests.ts';
-import { DEMO_TYPES, referencePage } from '../tools/generate.ts';
+import { manualPages } from '../tools/manual-pages.ts';
+import { DEMO_TYPES } from '../tools/parameter-tables.ts';
 import { edited, VALID } from './fixture.ts';
 
 const file = (name: string): string =>
@@ -26,9 +27,8 @@ const complaints = (text: string): readonly string[] => {
 };
 
 describe('the schema for editors', () => {
-  it('is current, and so is the reference page (else: npm run generate)', () => {
+  it('is current (else: npm run generate)', () => {
     expect(JSON.parse(file('holdfast.schema.json'))).toEqual(schema);
-    expect(file('../docs/resource-types.md')).toBe(referencePage());
   });
 
   it('takes what the parser takes', () => {
@@ -100,7 +100,7 @@ it("the demo's address is valid, although the manual leaves it out", () => {
   const { faults } = checkGroupsFile('demo.yaml', text, ['node1', 'node2']);
   expect(faults.filter(({ severity }) => severity === 'error')).toEqual([]);
   expect(complaints(text)).toEqual([]);
-  expect(referencePage()).not.toContain('emulated-address');
+  expect([...manualPages().values()].join()).not.toContain('emulated-address');
 });
 
 it("the README's group is valid", () => {

@@ -1,4 +1,4 @@
-/** Runs the line for Node.js in docs/clients.md on a real socket, and asks the kernel what it has set. */
+/** Runs the line for Node.js in docs/configure/clients.md on a real socket, and asks the kernel what it has set. */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
@@ -8,7 +8,7 @@ import koffi from 'koffi';
 import { expect, test } from 'vitest';
 import { ROOT } from '../tools/tiers.ts';
 
-const PAGE = readFileSync(join(ROOT, 'docs/clients.md'), 'utf8');
+const PAGE = readFileSync(join(ROOT, 'docs/configure/clients.md'), 'utf8');
 const IPPROTO_TCP = 6;
 /** For each sysctl setting, the number of its socket option in tcp(7). */
 const OPTIONS = { tcp_keepalive_time: 4, tcp_keepalive_intvl: 5, tcp_keepalive_probes: 6 };

@@ -130,20 +130,18 @@ test('it has the manual with all that it names, and man pages', () => {
   execFileSync('dpkg-deb', ['--extract', deb, all]);
   const share = (path: string): string => join(all, 'usr/share', path);
   const unzipped = (path: string): string => String(gunzipSync(readFileSync(share(path))));
-  const pages = ['README.md', ...globSync('docs/*.md', { cwd: repository })];
+  const pages = ['README.md', ...globSync('docs/**/*.md', { cwd: repository })];
   const text = (page: string): string => readFileSync(share(`doc/holdfast/${page}`), 'utf8');
   const linked = pages
     .flatMap((page) => (text(page).match(LINK) ?? []).map((to) => join(dirname(page), to)))
     .filter((path) => !ONLY_IN_REPOSITORY.test(path));
-  expect(linked).toContain('docs/limits.md');
+  expect(linked).toContain('docs/install/limits.md');
   const units = globSync(join(all, dirname(UNIT), '*')).map((path) => readFileSync(path, 'utf8'));
   const words = [...pages.map(text), ...units, ...Object.values(LONG_HELP)].join('\n');
   const named = [
     ...linked.map((path) => `doc/holdfast/${path}`),
     ...(words.match(/(?<=\/usr\/share\/)(doc\/)?holdfast[\w/.-]*\w/g) ?? []),
-    ...['holdfast.schema.json', 'PROBLEMS.md', 'monitoring/alerts.yaml'].map(
-      (name) => `holdfast/${name}`,
-    ),
+    ...['holdfast.schema.json', 'monitoring/alerts.yaml'].map((name) => `holdfast/${name}`),
     'bash-completion/completions/holdfast',
   ];
   expect(named.filter((path) => !existsSync(share(path)))).toEqual([]);

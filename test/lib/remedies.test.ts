@@ -37,7 +37,7 @@ it.each([
 });
 
 it('a remedy has each order that the table of common problems has for its code', () => {
-  const page = readFileSync(new URL('../../docs/troubleshoot.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../docs/operate/troubleshoot.md', import.meta.url), 'utf8');
   const rows = [...page.matchAll(/^\| `([A-Z_]+)` \|[^|]+\|(.+)\|$/gm)];
   const missing = rows.flatMap(([, code = '', advice = '']) => {
     const orders = advice.match(/(?<=`)holdfast (?!why|doctor|status)[a-z -]*[a-z]/g) ?? [];

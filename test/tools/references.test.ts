@@ -8,9 +8,17 @@ const read = (path: string): string => readFileSync(`${ROOT}/${path}`, 'utf8');
 
 describe('a generated reference is current (else: npm run generate)', () => {
   it.each([
-    ['docs/commands.md', commandsPage, /## holdfast disk verify\n.*--scratch/s],
-    ['docs/configuration.md', configurationPage, /`watchdog\.device`.*`restarts\.count`/s],
-    ['docs/metrics.md', metricsPage, /`holdfast_group_owner` \| gauge \| `group`, `node` \|/],
+    ['docs/reference/commands.md', commandsPage, /## holdfast disk verify\n.*--scratch/s],
+    [
+      'docs/reference/configuration.md',
+      configurationPage,
+      /`watchdog\.device`.*`restarts\.count`/s,
+    ],
+    [
+      'docs/reference/metrics.md',
+      metricsPage,
+      /`holdfast_group_owner` \| gauge \| `group`, `node` \|/,
+    ],
   ])('%s', (path, generate, sample) => {
     expect(read(path)).toBe(generate());
     expect(read(path)).toMatch(sample);

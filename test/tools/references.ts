@@ -40,7 +40,7 @@ export function commandsPage(): string {
   const never = () => Promise.reject(new Error('the reference runs no command'));
   return `# Commands
 
-This is the output of \`--help\` for each command. [Operate](operate.md) lists the commands by task.
+This is the output of \`--help\` for each command. [Operate](../operate/daily-work.md) lists the commands by task.
 ${GENERATED}
 
 ${commandSections(createProgram(VERSION, never, never), 'holdfast').join('\n\n')}
@@ -106,12 +106,13 @@ export function configurationPage(): string {
   return `# Configuration keys
 
 Required keys are **bold**. Keys marked † may differ between nodes: \`{per-node: {node1: …, node2: …}}\`.
-\`[]\` marks the entries of a list. [three-nodes.yaml](../config/three-nodes.yaml) is a complete example.
+\`[]\` marks the entries of a list. [three-nodes.yaml](../../config/three-nodes.yaml) is a complete example.
 ${GENERATED}
 
 ## How values are read
 
-A file is YAML in UTF-8, with anchors and \`<<\` if you like. [Limits](limits.md#files-and-requests) has its largest
+A file is YAML in UTF-8, with anchors and \`<<\` if you like.
+[Limits](../install/limits.md#files-and-requests) has its largest
 size.
 
 - **A text is passed on as you wrote it**, with or without quotes. \`UMASK: 0027\`, \`VERSION: 1.10\` and
@@ -129,7 +130,7 @@ size.
 ## Node and cluster keys
 
 These are the top-level keys of \`/etc/holdfast/holdfast.yaml\`, and of a file for \`holdfast apply\`.
-[Operate](operate.md#change-the-settings-of-a-node) explains how to change them.
+[Operate](../operate/daily-work.md#change-the-settings-of-a-node) explains how to change them.
 
 ${keys(file, (key) => key !== 'groups' && key !== 'volumes')}
 
@@ -147,7 +148,7 @@ ${keys(resource, (key) => !isParameter(key))}
 
 ## Volume keys
 
-Each entry of \`volumes\` is a [volume](volumes.md). Volumes are experimental.
+Each entry of \`volumes\` is a [volume](../configure/volumes.md). Volumes are experimental.
 
 ${keys(volume)}
 `;
@@ -169,7 +170,7 @@ export function metricsPage(): string {
 
 Set \`metrics: 0.0.0.0:9413\` in the node's file, and let Prometheus scrape \`/metrics\` on every node.
 A node also exports the standard \`process_\` and \`nodejs_\` metrics.
-Holdfast comes with [alert rules and a Grafana dashboard](../config/monitoring/alerts.yaml).
+Holdfast comes with [alert rules and a Grafana dashboard](../../config/monitoring/alerts.yaml).
 ${GENERATED}
 
 ${table(['Metric', 'Type', 'Labels', 'Meaning'], rows)}

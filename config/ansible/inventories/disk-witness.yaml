@@ -1,4 +1,4 @@
-# Two servers and a disk witness, as in docs/install.md.
+# Two servers and a disk witness, as in docs/install/shared-disk.md.
 holdfast:
   vars:
     ansible_user: root # or a user who may use sudo

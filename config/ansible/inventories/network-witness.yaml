@@ -1,4 +1,4 @@
-# Two servers and a network witness, as in docs/mirror.md and docs/replicated.md.
+# Two servers and a network witness, as in docs/install/mirror.md and docs/install/replicated.md.
 all:
   vars:
     ansible_user: root # or a user who may use sudo

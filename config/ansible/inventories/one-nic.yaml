@@ -1,4 +1,4 @@
-# Two cloud VMs with one NIC each, and a network witness, as in docs/routed-networks.md.
+# Two cloud VMs with one NIC each, and a network witness, as in docs/install/routed-networks.md.
 all:
   vars:
     ansible_user: root # or a user who may use sudo

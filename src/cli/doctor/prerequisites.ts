@@ -84,7 +84,7 @@ function verdictsAbout(known: Groups[number] | undefined, self: string, told: re
 }
 
 async function remarksAbout({ group, resources }: Needs): Promise<Findings> {
-  const remedy = 'correct or remove that setting; see docs/recipes.md';
+  const remedy = 'correct or remove that setting; see docs/configure/recipes.md';
   const all = servicesOf({ resources }).map(async ({ name }) =>
     (await readRemarks(group, name)).map((remark) =>
       warning(`${name} of ${group}: ${remark}`, remedy),

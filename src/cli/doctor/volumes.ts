@@ -71,7 +71,7 @@ export function checkKernel(kernel: string, volumes: readonly VolumeDefinition[]
   if (/^(5\.14|6\.4)\./.test(kernel))
     return unknown(
       `Linux ${kernel} may have a backport of the fault that crashes an expelled node`,
-      'cut a member off before you rely on volumes; see "Limits" in docs/volumes.md',
+      'cut a member off before you rely on volumes; see "Limits" in docs/configure/volumes.md',
     );
   if (volumes.some(({ onExpulsion }) => onExpulsion === 'reset'))
     return good('after an expulsion, this node resets itself');

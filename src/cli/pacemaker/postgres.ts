@@ -13,7 +13,7 @@ import { Blank, nameFor, type WrittenResource } from './written.ts';
 export const WAY_FROM_POSTGRES =
   "The group waits until `holdfast mirror create` has adopted the primary's data. " +
   'That overwrites the standby, unless you add `--one-leg`. ' +
-  'Note which node is the primary before you stop Pacemaker, and see "From Pacemaker" in docs/replicated.md.';
+  'Note which node is the primary before you stop Pacemaker, and see "From Pacemaker" in docs/install/replicated.md.';
 
 /** Both agents have this default. */
 const DEFAULT_DIRECTORY = '/var/lib/pgsql/data';

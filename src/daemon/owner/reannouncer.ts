@@ -1,9 +1,9 @@
 /**
  * Has this node's addresses announced again when a former owner may have taken their clients back.
  *
- * A thawed machine answers for its old addresses until it learns of its successor (docs/limits.md, P4). A client that
- * hears such an answer keeps the wrong MAC address, and the next regular announcement may be a minute away. So this
- * node announces at two moments:
+ * A thawed machine answers for its old addresses until it learns of its successor (docs/install/limits.md, P4). A
+ * client that hears such an answer keeps the wrong MAC address, and the next regular announcement may be a minute away.
+ * So this node announces at two moments:
  *
  * - A peer returns. The announcements go on for some seconds, which outlasts its answers.
  * - The lease of a dark predecessor ends. That machine may have thawed without reaching any node.

@@ -151,7 +151,7 @@ export const FENCING = {
   },
   DISK_PARAMETER_INVALID: {
     cause: 'a parameter of the disk resource is missing or invalid',
-    remedy: 'correct it; resources.md in the manual lists the parameters of a disk',
+    remedy: 'correct it; docs/reference/resource-types.md lists the parameters of a disk',
     lasts: true,
   },
   DISK_MOUNTED: {

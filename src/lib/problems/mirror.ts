@@ -86,7 +86,7 @@ export const MIRROR = {
     cause: 'the disk of this node has failed a request of the mirror',
     remedy:
       'check the kernel log and the disk; replace it with `holdfast mirror replace GROUP NODE`. ' +
-      'If it has the only current leg, keep it, and copy it by hand as docs/mirror.md describes',
+      'If it has the only current leg, keep it, and copy it by hand as docs/install/mirror.md describes',
   },
   MIRROR_LEG_HANGS: {
     cause:
@@ -138,7 +138,7 @@ export const MIRROR = {
   MIRROR_ONLY_LEG: {
     cause: 'this is the only current leg, so a new disk in its place could get no copy',
     remedy:
-      'wait for the copy to the other leg; if this disk is damaged or lost, docs/mirror.md says how to go on',
+      'wait for the copy to the other leg; if this disk is damaged or lost, docs/install/mirror.md says how to go on',
   },
   MIRROR_LAST_LEG: {
     cause: 'the member has the only current leg of a mirror, so its removal would lose data',

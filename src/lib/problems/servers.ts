@@ -6,7 +6,7 @@ export const SERVERS = {
     cause: "the service's data is missing, and Holdfast initializes a data directory only once",
     remedy:
       'bring the data back and run `holdfast cleanup GROUP`; for a backup, ' +
-      'see "Restore a database" in docs/runbooks.md. `holdfast data accept GROUP --empty` starts over, ' +
+      'see "Restore a database" in docs/operate/runbooks.md. `holdfast data accept GROUP --empty` starts over, ' +
       'and clients then find none of their data',
     lasts: true,
   },
@@ -20,7 +20,7 @@ export const SERVERS = {
   SERVICE_DATA_UNSUITABLE: {
     cause: 'the service cannot safely use the data in its directory',
     remedy:
-      'convert the data as the message and docs/migrate.md describe, and run `holdfast cleanup GROUP`',
+      'convert the data as the message and docs/configure/migrate.md describe, and run `holdfast cleanup GROUP`',
     lasts: true,
   },
   SERVICE_DATA_LOCAL: {
@@ -32,19 +32,19 @@ export const SERVERS = {
   SERVICE_REPLACES_DATA: {
     cause: 'a setting makes the service discard its latest writes at a start, so no node starts it',
     remedy:
-      'remove the setting, and run `holdfast cleanup GROUP` if the group is down; see docs/service-data.md',
+      'remove the setting, and run `holdfast cleanup GROUP` if the group is down; see docs/configure/service-data.md',
     lasts: true,
   },
   SERVICE_WITHOUT_LOGIN: {
     cause:
       'the service admits clients without a login, and only Holdfast makes it listen on the floating address',
     remedy:
-      "require a login, or name that address in the service's own settings; see docs/service-data.md",
+      "require a login, or name that address in the service's own settings; see docs/configure/service-data.md",
     lasts: true,
   },
   SERVICE_LOCKED_OUT: {
     cause: 'the service runs, but its settings admit no client from another machine',
-    remedy: 'change the setting that the message names; see docs/service-data.md',
+    remedy: 'change the setting that the message names; see docs/configure/service-data.md',
   },
   SERVICE_NEEDS_SYNC: {
     cause: "the service's settings accept uploads, which a power loss could undo on this mount",
@@ -85,7 +85,7 @@ export const SERVERS = {
     cause: "this node lacks the program or the version that the service's data requires",
     remedy:
       'install that version; to upgrade the data, take a backup, ' +
-      'and follow "Upgrade a database to a new major version" in docs/runbooks.md',
+      'and follow "Upgrade a database to a new major version" in docs/operate/runbooks.md',
   },
   SERVICE_COLLATION_DIFFERS: {
     cause:
@@ -93,7 +93,7 @@ export const SERVERS = {
     remedy:
       'use a node with the same glibc and ICU; or stop the clients, ' +
       'run `holdfast data accept GROUP --collation NODE`, move the group there and REINDEX. Until then, ' +
-      'queries miss rows; see docs/runbooks.md',
+      'queries miss rows; see docs/operate/runbooks.md',
     lasts: true,
   },
   SERVICE_NEED_MISSING: {
@@ -110,25 +110,26 @@ export const SERVERS = {
     cause:
       'a read replica answers with outdated data, because its stream is broken or its replay lags',
     remedy:
-      'fix the cause that the message names, and the replica catches up by itself; see docs/read-replica.md',
+      'fix the cause that the message names, and the replica catches up by itself; see docs/configure/read-replica.md',
   },
   SERVICE_REPLICA_PROMOTED: {
     cause:
       'a server with `role: read-replica` has left its recovery, and no longer follows its primary',
     remedy:
-      'if that was meant, remove `role`; otherwise save its new rows and copy it again; see docs/read-replica.md',
+      'if that was meant, remove `role`; otherwise save its new rows and copy it again; ' +
+      'see docs/configure/read-replica.md',
   },
   SERVICE_SHADOWED: {
     cause:
       "another server answers the clients on the owner that use the service's usual socket or localhost",
     remedy:
-      "stop and disable the other server, or change the service's socket and addresses; see docs/recipes.md",
+      "stop and disable the other server, or change the service's socket and addresses; see docs/configure/recipes.md",
   },
   SERVICE_ACCOUNT_UNFIT: {
     cause:
       'an account that owns files of the service is missing on this node, or has a different uid or gid',
     remedy:
-      'give the account the same uid and gid on all nodes (`usermod -u`, `groupmod -g`); see docs/service-data.md',
+      'give the account the same uid and gid on all nodes (`usermod -u`, `groupmod -g`); see docs/configure/service-data.md',
   },
   RECOVERY_FAILED: {
     cause: 'the recovery command of an application failed, so the application does not start',

@@ -20,7 +20,7 @@ export type Fingerprint = {
   readonly builtMs?: number;
 };
 
-/** The limits are in docs/resources.md. */
+/** The limits are in docs/configure/groups.md. */
 const MOST_FILES = 1_000;
 /** A link may lead back to its own directory. */
 const MOST_DEPTH = 16;

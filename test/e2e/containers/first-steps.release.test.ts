@@ -1,5 +1,5 @@
 /**
- * docs/try-with-docker.md, command by command, as a newcomer types them: `docker/compose.yaml` for real,
+ * docs/install/try-with-docker.md, command by command, as a newcomer types them: `docker/compose.yaml` for real,
  * and the page is held to what was answered. A question is asked until it is answered as the page says.
  * With HOLDFAST_README=update the page gets the answers of this run.
  */
@@ -11,7 +11,7 @@ import { afterAll, expect, test, vi } from 'vitest';
 import { root } from './engine/images.ts';
 import { normalised, type Step, stepsIn, withSteps } from './support/transcript.ts';
 
-const PAGE = join(root, 'docs/try-with-docker.md');
+const PAGE = join(root, 'docs/install/try-with-docker.md');
 const UPDATE = process.env['HOLDFAST_README'] === 'update';
 const PATIENCE_MS = 150_000;
 const ASK_EVERY_MS = 2_000;

@@ -3,7 +3,10 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { normalised, stepsIn, withSteps } from './support/transcript.ts';
 
-const PAGE = readFileSync(new URL('../../../docs/try-with-docker.md', import.meta.url), 'utf8');
+const PAGE = readFileSync(
+  new URL('../../../docs/install/try-with-docker.md', import.meta.url),
+  'utf8',
+);
 
 const TOLD = [
   '#14  Epoch 3 was given to node1 by failover. The leader, node3, had heard nothing from node2.',

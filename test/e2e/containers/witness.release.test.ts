@@ -1,4 +1,4 @@
-/** The image of the network witness, built and run as docs/witness.md says. */
+/** The image of the network witness, built and run as docs/configure/witness.md says. */
 import { execFileSync } from 'node:child_process';
 import { expect, onTestFinished, test } from 'vitest';
 import { SMALL_NODE } from '../../../src/daemon/witness/io/network/argv.ts';

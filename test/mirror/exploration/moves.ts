@@ -128,7 +128,7 @@ function powerLoss(kept: readonly Part[]): Move {
   };
 }
 
-/** A current leg gets no image that lacks only what was written since the last generation (docs/mirror.md). */
+/** A current leg gets no image that lacks only what was written since the last generation (docs/install/mirror.md). */
 function mayRestore(scene: Scene): boolean {
   const { world, me } = scene;
   const { committed } = world.covered;

@@ -71,7 +71,7 @@ it("a webhook gets the manual's example", async () => {
 });
 
 it('the table names each field, and none means something else to a chat', () => {
-  const [, section = ''] = readFileSync(join(ROOT, 'docs/notifications.md'), 'utf8').split(
+  const [, section = ''] = readFileSync(join(ROOT, 'docs/operate/notifications.md'), 'utf8').split(
     '## The payload',
   );
   expect(section.match(/(?<=^\| `)\w+/gm)).toEqual(FIELDS);

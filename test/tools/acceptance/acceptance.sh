@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Tests the packages on three fresh machines: it forms a cluster on a mirror, crashes the owner while that writes, and
-# reports lost writes and SELinux denials. docs/distributions.md says what the machines need.
+# reports lost writes and SELinux denials. docs/install/distributions.md says what the machines need.
 # The exit status is 0 if the test has passed, 1 if it has failed, and 2 if no machine was changed.
 set -euo pipefail
 export LC_ALL=C

@@ -1,5 +1,5 @@
 /**
- * Runs firewalld, ufw or dockerd beside floating addresses, with the commands of `docs/network.md`:
+ * Runs firewalld, ufw or dockerd beside floating addresses, with the commands of `docs/configure/network.md`:
  * `node firewall-programs-runner.ts NAME`, in new namespaces for the network, mounts and processes.
  */
 import { deepEqual, equal, ok } from 'node:assert/strict';
@@ -33,7 +33,10 @@ import { reporting } from './report-line.ts';
 const [name = ''] = process.argv.slice(2);
 const report = reporting();
 const PATIENT = { limitMs: 120_000, intervalMs: 500 };
-const MANUAL = readFileSync(join(import.meta.dirname, '../../../docs/network.md'), 'utf8');
+const MANUAL = readFileSync(
+  join(import.meta.dirname, '../../../docs/configure/network.md'),
+  'utf8',
+);
 const section = MANUAL.split('\n### ').find((candidate) => candidate.startsWith(name)) ?? '';
 const [opening = '', forMacs = '', againstTrap = ''] = Array.from(
   section.matchAll(/```sh\n(.*?)```/gs),

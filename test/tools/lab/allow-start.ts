@@ -1,4 +1,4 @@
-/** The operator's part if no node can rule out a late write: see docs/storage.md. */
+/** The operator's part if no node can rule out a late write: see docs/configure/storage.md. */
 import type { GroupStatus } from '../../../src/operator/api/operator.ts';
 import { FAILOVER_LIMIT_MS } from './failover-lab.ts';
 import type { Machine } from './lab.ts';

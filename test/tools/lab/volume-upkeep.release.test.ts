@@ -1,4 +1,4 @@
-/** Follows `docs/volumes.md` on real kernels: apply, doctor, format, a further journal, standby and fsck. */
+/** Follows `docs/configure/volumes.md` on real kernels: apply, doctor, format, a further journal, standby and fsck. */
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -6,7 +6,7 @@ import { isInSandbox } from './sandbox.ts';
 const HOME = '/opt/holdfast-builds';
 const LIMIT_MS = 1_200_000;
 
-/** `docs/limits.md` lists the versions of the databases. */
+/** `docs/install/limits.md` lists the versions of the databases. */
 const BUILDS = {
   ansible: ['ansible-core=2.20', 'ansible-lint'],
   'postgresql-18': ['postgresql=18'],

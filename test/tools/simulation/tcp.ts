@@ -165,7 +165,7 @@ export class SimulatedTcp {
     const ledger = ledgerOf(machine, client);
     if (kernel === null || ledger?.isAlive !== true || ledger.isStopping) {
       this.#end(client, 'refused');
-      // docs/clients.md: "The old owner's daemon is dead, and its application exits on the fenced disk."
+      // docs/configure/clients.md: "The old owner's daemon is dead, and its application exits on the fenced disk."
       if (this.#cluster.options.tcp === 'judged' && machine.daemon !== null)
         this.#cluster.checkers.clients.refused(client.group, machine.name);
       return;

@@ -1,4 +1,4 @@
-/** The parameters of a `mirror`. `docs/mirror.md` explains them. */
+/** The parameters of a `mirror`. `docs/install/mirror.md` explains them. */
 import { z } from 'zod';
 import { isName } from '../../../cluster/name.ts';
 import { isComposite } from '../../../lib/equal.ts';

@@ -1,4 +1,4 @@
-/** The parameters of a `replicated`. `docs/replicated.md` explains them. */
+/** The parameters of a `replicated`. `docs/install/replicated.md` explains them. */
 import { z } from 'zod';
 import { type Manifest, seconds } from '../../manifest.ts';
 import { plainPath } from '../../services/manifest.ts';

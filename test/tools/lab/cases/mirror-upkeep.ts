@@ -173,7 +173,7 @@ const WITH_DRBD: SiteChoice = {
     },
   },
 };
-/** The names that docs/migrate.md uses. */
+/** The names that docs/configure/migrate.md uses. */
 const OLD = { disk: '/dev/disk/by-id/virtio-db', directory: '/srv/old' } as const;
 /** The guests have no SSH server. */
 const SSH = {
@@ -203,7 +203,10 @@ async function migrateFromDrbd(round: Round): Promise<void> {
     `cd ${directory}; stat -c '%a %u %g' data; md5sum data/orders`;
   await startDrbd(round);
   const before = await lab.guest(1).ok(describe(OLD.directory));
-  const manual = readFileSync(new URL('../../../../docs/migrate.md', import.meta.url), 'utf8');
+  const manual = readFileSync(
+    new URL('../../../../docs/configure/migrate.md', import.meta.url),
+    'utf8',
+  );
   const [, file = ''] = /```yaml\n([^`]*type: mirror[^`]*)```/.exec(manual) ?? [];
   writeFileSync(join(lab.guest(2).share, 'shop.yaml'), file);
   await lab.guest(2).ok(SSH.server);
@@ -250,5 +253,10 @@ export const MIRROR_UPKEEP_CASES: readonly Case[] = [
     WITH_SPARE_DISKS,
   ),
   onMirror('grow', 'a mirror grows with its disks', grow, WITH_SPARE_DISKS),
-  onMirror('from-drbd', 'docs/migrate.md leads from DRBD to a mirror', migrateFromDrbd, WITH_DRBD),
+  onMirror(
+    'from-drbd',
+    'docs/configure/migrate.md leads from DRBD to a mirror',
+    migrateFromDrbd,
+    WITH_DRBD,
+  ),
 ];

@@ -166,7 +166,7 @@ async function replugOnlyLeg(round: Round): Promise<void> {
   await servedAfter(round, epoch);
 }
 
-/** The steps of docs/mirror.md, "The only current leg is damaged". */
+/** The steps of docs/install/mirror.md, "The only current leg is damaged". */
 async function rescueOnlyLeg(round: Round): Promise<void> {
   const { site, group } = round;
   const { owner, standby } = round.roles();

@@ -93,7 +93,7 @@ async function twoAttackers(round: Round): Promise<number> {
   return epoch;
 }
 
-/** After an interrupted takeover, no node may be able to rule out a late write (docs/storage.md). */
+/** After an interrupted takeover, no node may be able to rule out a late write (docs/configure/storage.md). */
 async function twoAttackersWithOperator(round: Round): Promise<void> {
   const { owner } = round.roles();
   const epoch = await twoAttackers(round);

@@ -1,4 +1,6 @@
-/** When a former owner may still answer. Each excuse is an exception to P4 in docs/limits.md, "The guarantees". */
+/**
+ * When a former owner may still answer. Each excuse is an exception to P4 in docs/install/limits.md, "The guarantees".
+ */
 
 import type { JournalEntry } from '../journal.ts';
 import { PUBLIC } from '../kernel/network.ts';

@@ -25,11 +25,11 @@ function findingsOf(record: RoundRecord, { group, connectedAt, endedAt }: Wait):
   const dueAt = serving.at + toldWithinMs(record) + routeLagMs;
   const waitedUntilAt = endedAt ?? record.toAt;
   if (waitedUntilAt <= dueAt) return [];
-  // docs/clients.md: "The next owner's daemon started after the old owner failed."
+  // docs/configure/clients.md: "The next owner's daemon started after the old owner failed."
   const hasLostList = record.log.some(
     (entry) => entry.node === node && entry.event === 'starting' && entry.at <= dueAt,
   );
-  // docs/clients.md: "The next owner cannot reach the client when it takes the address."
+  // docs/configure/clients.md: "The next owner cannot reach the client when it takes the address."
   const assignedAt = later.find(({ epoch }) => epoch === Number(serving.facts['epoch']))?.at;
   const takeover = { fromAt: assignedAt ?? record.fromAt, untilAt: dueAt };
   const isDisturbed = record.faults.some(

@@ -194,7 +194,7 @@ export const badSector: Fault = {
 
 /**
  * A node loses its power, and returns with the snapshots that were taken when this fault was first drawn. It keeps
- * a leg whose loss would need an operator, and one that falls under the exception of docs/mirror.md.
+ * a leg whose loss would need an operator, and one that falls under the exception of docs/install/mirror.md.
  */
 export const restoredLeg: Fault = {
   ...ofMirrors,

@@ -1,5 +1,5 @@
 /** Reads the commands that the manual tells an installer to type. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { manualPages } from '../../manual-pages.ts';
 import { LabError } from '../kernel/lab-error.ts';
 
 export type Command = {
@@ -15,15 +15,13 @@ export const MOST_COMMANDS = 12;
 export const TWO_NODES: readonly string[] = ['node1', 'node2'];
 export const THREE_NODES: readonly string[] = ['node1', 'node2', 'node3'];
 
-const MANUAL = new URL('../../../../docs/', import.meta.url);
 const FENCE = '```';
 const COMMAND = /^(\w+)# ((?:.*\\\n)*.*)\n((?:(?!\w+# ).*\n)*)/gm;
 
 /** The blocks of one language between this heading, on any page, and the next, without their fences. */
 export function blockUnder(heading: string, language: string): string {
-  const sections = readdirSync(MANUAL)
-    .filter((name) => name.endsWith('.md'))
-    .flatMap((page) => readFileSync(new URL(page, MANUAL), 'utf8').split(/^#{2,} /m))
+  const sections = [...manualPages().values()]
+    .flatMap((page) => page.split(/^#{2,} /m))
     .filter((text) => text.startsWith(`${heading}\n`));
   const block = new RegExp(`(?<=^${FENCE}${language}\\n).*?(?=^${FENCE}$)`, 'gms');
   const blocks = sections.length === 1 ? sections[0]?.match(block) : null;

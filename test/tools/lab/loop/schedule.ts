@@ -179,7 +179,7 @@ const longestHiccupMs = ({ bearableMs }: Fault, { timeouts }: Table): number =>
   Math.min(DURATION_MS.most, Math.round(0.8 * (bearableMs?.(timeouts) ?? 0)));
 
 function oneFaultStays(random: Random, table: Table): Schedule {
-  // Of two servers, the survivor may lack the newest decisions after a second fault (docs/witness.md).
+  // Of two servers, the survivor may lack the newest decisions after a second fault (docs/configure/witness.md).
   const steps = anyFaults(random, withoutHoldingBack(table), table.nodes > 2 ? MOST_STEPS : 1);
   const chosen = steps.find(({ fault }) => fault.canStay);
   return steps.map((step) => (step === chosen ? { ...step, lasts: 'stays' } : step));

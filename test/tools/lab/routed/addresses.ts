@@ -1,4 +1,4 @@
-/** The addresses of the routed network. They are those of docs/routed-networks.md. */
+/** The addresses of the routed network. They are those of docs/install/routed-networks.md. */
 
 export const ownAddress = (node: number): string => `10.0.${node}.10`;
 export const gatewayOf = (node: number): string => `10.0.${node}.1`;

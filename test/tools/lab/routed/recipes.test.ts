@@ -1,4 +1,4 @@
-/** The example of docs/routed-networks.md that calls a provider's API. */
+/** The example of docs/install/routed-networks.md that calls a provider's API. */
 import { expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { routeStepsIn } from '../../../../src/cluster/routed.ts';

@@ -1,4 +1,4 @@
-/** The configurations in docs/routed-networks.md, fitted to the nodes of a laboratory. */
+/** The configurations in docs/install/routed-networks.md, fitted to the nodes of a laboratory. */
 import { parse } from 'yaml';
 import { assertDefined } from '../../../../src/lib/assert.ts';
 import { blockUnder } from '../first-hour/manual.ts';

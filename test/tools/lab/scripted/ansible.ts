@@ -38,7 +38,7 @@ const NOT_TYPED = /^(apt|systemctl|holdfast init|holdfast join) /;
 export const ansibleDisk: Scenario = {
   name: 'ansible-disk',
   about:
-    'docs/install.md by the Ansible role; metrics, notifications and a watchdog without an outage',
+    'docs/install/shared-disk.md by the Ansible role; metrics, notifications and a watchdog without an outage',
   lab: { systemd: true, memoryMb: 900, nodes: 2, luns: 2, packages: PACKAGES },
   run: following({
     heading: 'Deploy it',
@@ -54,7 +54,7 @@ export const ansibleDisk: Scenario = {
 
 export const ansibleMirror: Scenario = {
   name: 'ansible-mirror',
-  about: 'docs/mirror.md by the Ansible role, with the machine of the witness',
+  about: 'docs/install/mirror.md by the Ansible role, with the machine of the witness',
   lab: { ...NEEDS_OF_A_MIRROR, packages: PACKAGES },
   run: following({
     heading: 'Deploy it on a mirror',
@@ -65,7 +65,7 @@ export const ansibleMirror: Scenario = {
 
 export const ansibleCloud: Scenario = {
   name: 'ansible-cloud',
-  about: 'docs/routed-networks.md by the Ansible role: each machine has one NIC',
+  about: 'docs/install/routed-networks.md by the Ansible role: each machine has one NIC',
   lab: { ...firstCloud.lab, packages: PACKAGES },
   run: following({
     heading: 'Deploy it on two cloud VMs',

@@ -1,6 +1,7 @@
 /**
- * A new user follows docs/routed-networks.md on two fresh machines with one NIC each, in two subnets, with node3 as the
- * witness in a third. HAProxy on the router stands for the provider's balancer. Then each node loses its power.
+ * A new user follows docs/install/routed-networks.md on two fresh machines with one NIC each, in two subnets, with
+ * node3 as the witness in a third. HAProxy on the router stands for the provider's balancer. Then each node loses its
+ * power.
  */
 
 import { Installer, LIMIT_MS } from '../first-hour/installer.ts';
@@ -11,7 +12,7 @@ import type { Scenario } from '../scenario.ts';
 
 export const firstCloud: Scenario = {
   name: 'first-cloud',
-  about: 'docs/routed-networks.md on fresh machines with one NIC; a power loss of each',
+  about: 'docs/install/routed-networks.md on fresh machines with one NIC; a power loss of each',
   lab: { ...NEEDS_OF_A_MIRROR, isRouted: true, needs: HAPROXY },
   async run(context) {
     const installer = new Installer(context.lab, context.report);

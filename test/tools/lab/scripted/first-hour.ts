@@ -1,6 +1,6 @@
 /**
- * A new user follows docs/install.md on two fresh machines, up to a served PostgreSQL. Then come a power loss,
- * a third server, an upgrade, `remove`, `install` and `purge`. Nothing may be left behind.
+ * A new user follows docs/install/shared-disk.md on two fresh machines, up to a served PostgreSQL. Then come a power
+ * loss, a third server, an upgrade, `remove`, `install` and `purge`. Nothing may be left behind.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { packageVersion } from '../../../../config/package/bundle.ts';
@@ -13,7 +13,8 @@ import type { Scenario, ScenarioContext } from '../scenario.ts';
 
 export const firstHour: Scenario = {
   name: 'first-hour',
-  about: 'docs/install.md on fresh machines; upgrade, remove, install and purge leave nothing',
+  about:
+    'docs/install/shared-disk.md on fresh machines; upgrade, remove, install and purge leave nothing',
   lab: { systemd: true, memoryMb: 900, luns: 2 },
   async run(context) {
     const installer = new Installer(context.lab, context.report);

@@ -1,6 +1,7 @@
 /**
- * A new user follows docs/mirror.md on two fresh machines, with node3 as the witness, up to a served PostgreSQL. Then
- * the daemons restart, each node loses its power while it owns the group, and the standby and the owner shut down.
+ * A new user follows docs/install/mirror.md on two fresh machines, with node3 as the witness, up to a served
+ * PostgreSQL. Then the daemons restart, each node loses its power while it owns the group, and the standby and the
+ * owner shut down.
  */
 import { Installer, LIMIT_MS } from '../first-hour/installer.ts';
 import { TWO_NODES } from '../first-hour/manual.ts';
@@ -22,7 +23,7 @@ const NOTE_LEFTOVERS = `mkdir -p /run/systemd/system/holdfast.service.d
 
 export const firstMirror: Scenario = {
   name: 'first-mirror',
-  about: 'docs/mirror.md on fresh machines; a restart, a power loss and a shutdown of each',
+  about: 'docs/install/mirror.md on fresh machines; a restart, a power loss and a shutdown of each',
   lab: NEEDS_OF_A_MIRROR,
   async run(context) {
     const installer = new Installer(context.lab, context.report);

@@ -45,7 +45,8 @@ const FAULTS: Readonly<Record<string, Fault>> = {
 
 export const ordinaryKernel: Scenario = {
   name: 'ordinary-kernel',
-  about: "docs/install.md on Debian's kernel under QEMU; a cut, a power loss, a watchdog's reset",
+  about:
+    "docs/install/shared-disk.md on Debian's kernel under QEMU; a cut, a power loss, a watchdog's reset",
   lab: { nodes: 2, luns: 2, memoryMb: 1500, systemd: true, qemu: true },
   async run(context) {
     const scenario = { ...context, installer: new Installer(context.lab, context.report) };

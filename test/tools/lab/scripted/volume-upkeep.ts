@@ -310,7 +310,7 @@ async function wait(room: VolumeLab): Promise<void> {
   report.check('wait: the expelled node joins again without a reboot', true);
 }
 
-/** The steps of `docs/volumes.md`. Before them, a new daemon finds the dead mounts. */
+/** The steps of `docs/configure/volumes.md`. Before them, a new daemon finds the dead mounts. */
 async function resetByHand(room: VolumeLab): Promise<void> {
   const node = room.all.cluster.node(3);
   const { guest } = node;

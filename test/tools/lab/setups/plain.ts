@@ -37,7 +37,7 @@ export const nvme: Setup = {
   about: 'as two-disks, on the NVMe target of Linux',
   labs: ['kernel'],
   system: 'debian-testing',
-  // After a crash on every node, only an operator can allow a start (docs/storage.md).
+  // After a crash on every node, only an operator can allow a start (docs/configure/storage.md).
   faults: ['power-loss', 'freeze', 'isolate', 'storage-cut', 'one-interconnect', 'move', 'restart'],
   machines: (groups) => ({ nodes: 3, luns: 2 * groups, transport: 'nvme' }),
 };

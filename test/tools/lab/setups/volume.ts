@@ -10,7 +10,7 @@ export const volume: Setup = {
   labs: ['kernel'],
   hasOneGroup: true,
   directory: `/srv/${VOLUME}`,
-  // A member that is expelled while it lives cannot mount again at once (docs/volumes.md).
+  // A member that is expelled while it lives cannot mount again at once (docs/configure/volumes.md).
   faults: ['power-loss', 'one-interconnect', 'application-kill', 'move', 'restart'],
   machines: () => ({ nodes: 3, luns: 1, needs: GFS2 }),
   prepare: async (lab) => ({ volumes: await formatVolumes(lab, [VOLUME], 'wait') }),

@@ -1,4 +1,7 @@
-/** Types docs/migrate.md and the restore of docs/service-data.md, on the databases that Debian's packages have made. */
+/**
+ * Types docs/configure/migrate.md and the restore of docs/configure/service-data.md, on the databases that Debian's
+ * packages have made.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-/** Types the guide and the repairs of docs/replicated.md on two servers, and checks the data as a client. */
+/** Types the guide and the repairs of docs/install/replicated.md on two servers, and checks the data as a client. */
 import { beforeAll, expect, it } from 'vitest';
 import { POSTGRESQL } from '../../sandbox/needs.ts';
 import { commandsUnder, MOST_COMMANDS, TWO_NODES } from '../first-hour/manual.ts';

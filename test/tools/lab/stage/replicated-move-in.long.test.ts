@@ -1,4 +1,4 @@
-/** Types the ways in of docs/replicated.md: from Debian's server, from Patroni and from a disk. */
+/** Types the ways in of docs/install/replicated.md: from Debian's server, from Patroni and from a disk. */
 import { expect, it } from 'vitest';
 import { PROGRAMS } from '../../../../benchmarks/peers/rows.ts';
 import { runScript } from '../../../../benchmarks/peers/scripts.ts';

@@ -1,4 +1,4 @@
-/** Types the major upgrade of docs/replicated.md, from PostgreSQL 15 to 18. */
+/** Types the major upgrade of docs/install/replicated.md, from PostgreSQL 15 to 18. */
 import { expect, it } from 'vitest';
 import { provideBuild } from '../../sandbox/builds.ts';
 import { commandsUnder } from '../first-hour/manual.ts';

@@ -1,4 +1,7 @@
-/** Types the commands of docs/runbooks.md on real daemons with a real PostgreSQL, and checks the data as a client. */
+/**
+ * Types the commands of docs/operate/runbooks.md on real daemons with a real PostgreSQL, and checks the data as a
+ * client.
+ */
 import { beforeAll, expect, it } from 'vitest';
 import { POSTGRESQL } from '../../sandbox/needs.ts';
 import { floatingAddress } from '../lab-config.ts';

@@ -1,4 +1,7 @@
-/** PostgreSQL with an archive, replicas and a subscriber, through moves and failovers. It types docs/runbooks.md. */
+/**
+ * PostgreSQL with an archive, replicas and a subscriber, through moves and failovers. It types
+ * docs/operate/runbooks.md.
+ */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-/** Acts on a stage as a reader of docs/replicated.md. */
+/** Acts on a stage as a reader of docs/install/replicated.md. */
 import { expect, onTestFinished } from 'vitest';
 import { POSTGRESQL } from '../../sandbox/needs.ts';
 import { commandsUnder, TWO_NODES } from '../first-hour/manual.ts';

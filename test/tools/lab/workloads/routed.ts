@@ -1,4 +1,4 @@
-/** The three recipes of docs/routed-networks.md. They need the set-up `routed`. */
+/** The three recipes of docs/install/routed-networks.md. They need the set-up `routed`. */
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -2,7 +2,7 @@
  * No client hangs, and none is refused during a takeover. It judges only scripts with the setting `tcp: 'judged'`,
  * whose faults leave the next owner its list of connections.
  *
- * Reference: docs/clients.md.
+ * Reference: docs/configure/clients.md.
  */
 import type { Millis } from '../../../../src/lib/ids.ts';
 import type { TcpClient } from '../tcp.ts';

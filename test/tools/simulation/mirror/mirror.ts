@@ -70,7 +70,7 @@ export class SimulatedMirror extends SimulatedLegs {
 
   /**
    * Gives the disk of a machine that is off an earlier image; `choice` picks one. False: it has done nothing, because
-   * there is none, or only an operator could help afterwards, or docs/mirror.md says that this image may pass.
+   * there is none, or only an operator could help afterwards, or docs/install/mirror.md says that this image may pass.
    */
   restoreImage(node: string, choice = 0): boolean {
     const { current } = this.checker;

@@ -1,4 +1,4 @@
-# docs/ansible.md explains each variable.
+# docs/install/ansible.md explains each variable.
 holdfast_hosts: "{{ groups['holdfast'] }}"
 holdfast_node: "{{ inventory_hostname_short }}"
 holdfast_detection: ""

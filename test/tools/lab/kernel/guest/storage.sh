@@ -1,7 +1,7 @@
 # storage.sh NODES LUNS [MB]: in the storage guest, a LIO iSCSI target that exports /dev/ubdb, /dev/ubdc, … to node1..nodeN.
 # configfs only. LIO writes its APTPL records below /etc/target, which lies on the guest's own disk; LIO never reads
 # them back: that is user space's task (targetcli does it elsewhere), so it is done here before a LUN is exported.
-# No model for a real target: `iblock` ignores FUA on these disks (docs/storage.md). That is harmless only here, because
+# No model for a real target: `iblock` ignores FUA on these disks (docs/configure/storage.md). That is harmless only here, because
 # their cache is the host's, and survives a power loss of the guest.
 # With MB, a map exports only so much of each disk, so that a test can enlarge the LUN.
 set -e
