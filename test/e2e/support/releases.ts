@@ -19,7 +19,7 @@ import { FEATURE_LEVEL } from '../../../src/cluster/level.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
-/** Release 0.3.0, with which the upgrade tests begin. `../README.md` says when to move it. */
+/** The previous release, with which the upgrade tests begin. `../README.md` says when to move it. */
 export const PREVIOUS_COMMIT = '924a84145fb7d2b2fba261b91e93872ff29214f2';
 
 /** It does not run beside this release. Some tests need what only it leaves behind. */
@@ -31,14 +31,24 @@ export function layPrevious(directory: string, commit = PREVIOUS_COMMIT): string
   return withPackages(directory);
 }
 
-/** Builds the .deb and the .rpm of the node and of the witness with the pinned commit's own scripts. */
-export function packPrevious(directory: string, options: PackageOptions): void {
+/**
+ * Builds the packages of the node and of the witness with the pinned commit's own scripts. They have that commit's
+ * version, unless `options` has another.
+ */
+export function packPrevious(
+  directory: string,
+  options: Omit<PackageOptions, 'version'> & { readonly version?: string },
+  formats: readonly ('Deb' | 'Rpm')[] = ['Deb', 'Rpm'],
+): void {
   extract(PREVIOUS_COMMIT, ['.'], directory);
   withPackages(directory);
-  const script = `import * as deb from './config/package/deb.ts';
+  const builds = formats.flatMap((format) => [`all.build${format}`, `all.buildWitness${format}`]);
+  const script = `import { packageVersion } from './config/package/bundle.ts';
+    import * as deb from './config/package/deb.ts';
     import * as rpm from './config/package/rpm.ts';
-    for (const build of [deb.buildDeb, deb.buildWitnessDeb, rpm.buildRpm, rpm.buildWitnessRpm])
-      await build(${JSON.stringify(options)});`;
+    const all = { ...deb, ...rpm };
+    for (const build of [${builds}])
+      await build({ version: packageVersion(), ...${JSON.stringify(options)} });`;
   execFileSync(process.execPath, ['--input-type=module', '--eval', script], { cwd: directory });
 }
 
@@ -53,7 +63,8 @@ export async function bundlePrevious(): Promise<string> {
   return join(outDirectory, 'holdfast.js');
 }
 
-function extract(commit: string, paths: readonly string[], directory: string): void {
+/** Writes these paths of a commit into the directory. @throws if the clone lacks the commit. */
+export function extract(commit: string, paths: readonly string[], directory: string): void {
   const words = ['archive', '--end-of-options', commit, ...paths];
   const git = spawnSync('git', words, { cwd: root, maxBuffer: 256 * 1024 * 1024 });
   if (git.status !== 0) {

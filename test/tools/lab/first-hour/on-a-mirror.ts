@@ -9,7 +9,7 @@ import { commandsUnder, TWO_NODES } from './manual.ts';
 
 export const NEEDS_OF_A_MIRROR: LabOptions = { systemd: true, memoryMb: 900, localDisks: 1 };
 
-const WITNESS = 3;
+export const WITNESS = 3;
 /** Gives the second disk of a guest the name that it has in the guide. */
 const NAME_THE_DISK = `echo 'KERNEL=="ubdb", SYMLINK+="disk/by-id/virtio-db"' > /etc/udev/rules.d/70-lab.rules
   udevadm control --reload; udevadm trigger --settle /dev/ubdb; test -b /dev/disk/by-id/virtio-db`;
@@ -33,6 +33,16 @@ export async function deployOnMirror(
   const witness = context.lab.guest(WITNESS);
   const { witnessDeb } = await prepareForMirror(context, installer);
   await witness.ok(`mv ${hand(witness, witnessDeb)} /root`);
+  await followOnMirror(context, installer, heading);
+}
+
+/** As `deployOnMirror`, on machines that are prepared and have their packages in /root. */
+export async function followOnMirror(
+  context: ScenarioContext,
+  installer: Installer,
+  heading: string,
+): Promise<void> {
+  const witness = context.lab.guest(WITNESS);
   for (const command of commandsUnder(heading, TWO_NODES)) {
     // The guide for a cloud lets its reader wait for the balancer.
     if (context.lab.router && command.text.startsWith('pg_isready')) await installer.balanced();

@@ -17,6 +17,7 @@ import { nfsLocks } from './nfs-locks.ts';
 import { nvme } from './nvme.ts';
 import { ordinaryKernel } from './ordinary-kernel.ts';
 import { ordinaryMirror } from './ordinary-mirror.ts';
+import { packageUpgrade } from './package-upgrade.ts';
 import { secondDay } from './second-day.ts';
 import { slowReboot } from './slow-reboot.ts';
 import { takeoverByHand } from './takeover-by-hand.ts';
@@ -44,6 +45,7 @@ export const scenarios: readonly Scenario[] = [
   networkReloads,
   acceptance,
   secondDay,
+  packageUpgrade,
   ansibleDisk,
   ansibleMirror,
   ansibleCloud,
