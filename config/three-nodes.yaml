@@ -150,7 +150,7 @@ groups:
 
       # STONITH: powers the previous owner off before the resources after it start. Use it for a
       # group without a disk, or as a second protection.
-      # It runs any program of fence-agents; resources.md in the manual has all keys.
+      # It runs any program of fence-agents; resource-types.md in the manual has all keys.
       # - name: power
       #   type: power-fence
       #   devices:

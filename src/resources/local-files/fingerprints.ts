@@ -20,7 +20,7 @@ export type Fingerprint = {
   readonly builtMs?: number;
 };
 
-/** The limits are in docs/configure/groups.md. */
+/** The README of this folder names these limits. */
 const MOST_FILES = 1_000;
 /** A link may lead back to its own directory. */
 const MOST_DEPTH = 16;

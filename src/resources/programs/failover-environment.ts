@@ -1,4 +1,6 @@
-/** The variables that tell the programs of a resource where and why they run. See `docs/configure/groups.md`. */
+/**
+ * The variables that tell the programs of a resource where and why they run. See `docs/reference/resource-types.md`.
+ */
 import type { Variables } from '../../linux/process/variables.ts';
 import type { Action } from '../base-agent.ts';
 

@@ -1,4 +1,4 @@
-/** The parameters of a `disk`. `docs/configure/groups.md` explains them. */
+/** The parameters of a `disk`. `docs/reference/resource-types.md` explains them. */
 import { z } from 'zod';
 import { usualIdentity } from '../../../lib/identity-spelling.ts';
 import { type Form, type Manifest, seconds } from '../../manifest.ts';

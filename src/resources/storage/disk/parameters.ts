@@ -1,4 +1,4 @@
-/** The parameters of a `disk` resource, with their defaults. `docs/configure/groups.md` explains them. */
+/** The parameters of a `disk` resource, with their defaults. `docs/reference/resource-types.md` explains them. */
 import type { ResourceDefinition } from '../../../cluster/definition.ts';
 import type { Adapter, OpenDevice } from '../../../fencing/devices/choose.ts';
 import { isEmulated } from '../../../fencing/devices/emulated/address.ts';
