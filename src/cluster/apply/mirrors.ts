@@ -202,7 +202,7 @@ export const growMirror: GroupRule<'mirror-grow'> = (state, group, command) => {
   const mirror = mirrorOf(state, command);
   if (mirror?.id !== id || legBytes <= mirror.legBytes) return refuse('MIRROR_CHANGED', key);
   if (mirror.version === undefined)
-    return refuse('GROW_IMPOSSIBLE', `${key} was created by release 0.2.0, and cannot grow`);
+    return refuse('GROW_IMPOSSIBLE', `${key} has a label of version 1, and cannot grow`);
   if (currentLegs(mirror).length < 2)
     return refuse('GROW_IMPOSSIBLE', `not both legs of ${key} are current`);
   const mirrors = { ...state.mirrors, [key]: { ...mirror, growsTo: legBytes } };
