@@ -139,7 +139,7 @@ function mayHaveServed(group: GroupState): boolean {
   return (group.epoch > 0 && !isFirstStart) || hasEarlierWriter || group.foundClean !== true;
 }
 
-/** A group that never had a service gets no field, as in the replicas that run release 0.2.0. */
+/** A group that never had a service gets no field, so that a log of feature level 2 replays to the same state. */
 function withEntries(group: GroupState, serviceData: Entries): GroupState {
   const isNeeded = serviceData.length > 0 || group.serviceData !== undefined;
   return isNeeded ? { ...group, serviceData } : group;

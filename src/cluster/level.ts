@@ -17,7 +17,7 @@ import { FIRST_LEVEL, olderLevelNeeded } from './upgrade/levels.ts';
 export { FIRST_LEVEL };
 
 /**
- * The level of the previous release, 0.3.0, which is the oldest that may be a member. A cluster is raised to it before
+ * The level of the previous release, which is the oldest that may be a member. A cluster is raised to it before
  * anything else is committed. Only `upgrade/` and the rules of the log know what came before.
  */
 export const MINIMUM_LEVEL = 3;
@@ -43,7 +43,7 @@ export const CONTAINER_LEVEL = 4;
 /** From this level on, a new cluster has an identity, and an older one records its keys (`identity.ts`). */
 export const IDENTITY_LEVEL = 4;
 
-/** From this level on, a disk may have its `wwid` as its name, even if 0.3.0 knows another (`disk-names.ts`). */
+/** From this level on, a disk may have its `wwid` as its name, even if level 3 knows another (`disk-names.ts`). */
 export const WWID_LEVEL = 4;
 
 /** From this level on, the data of mirrors and the locks of volumes are encrypted (`encryption.ts`). */

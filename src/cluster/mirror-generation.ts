@@ -25,7 +25,7 @@ export type Age = { readonly generation: Generation | null; readonly era: number
 /** What the log says about the age of each current leg. */
 export type LeastAge = {
   readonly lineage: string;
-  /** Null: none is committed yet, as in a mirror that has only run under release 0.2.0. */
+  /** Null: none is committed yet, as in a mirror that has only run below `GENERATION_LEVEL`. */
   readonly generation: Generation | null;
   readonly mark: number | null;
 };

@@ -12,7 +12,7 @@ import { generationSchema, type LeastAge } from './mirror-generation.ts';
 export const mirrorFields = {
   /** Random. The labels of both legs have it. */
   id: name,
-  /** Of the label, and so of the geometry. Missing: the first one, which release 0.2.0 wrote. */
+  /** Of the label, and so of the geometry. Missing: version 1, which a mirror gets below `GENERATION_LEVEL`. */
   version: z.literal(2).optional(),
   /** The legs are the data directories of a database (src/replica/README.md). Both sizes are 0 then. */
   isReplicated: z.literal(true).optional(),

@@ -22,7 +22,7 @@ const needSchema = fields({
 /** Something that the data use on their node, and that does not move with the group (`resources/services/needs.ts`). */
 export type Need = z.infer<typeof needSchema>;
 
-/** The needs as release 0.3.0 knows them. It checks only that a path exists. */
+/** The needs as a daemon below `COLLATION_LEVEL` knows them. It checks only that a path exists. */
 export function withoutRights(needs: readonly Need[]): readonly Need[] {
   return needs.flatMap(({ rights: _, ...need }) => {
     if (need.kind === 'link') return [];

@@ -173,7 +173,7 @@ const dataPastFields = {
   serviceData: list(serviceDataSchema).optional(),
   /** These values of timeouts were probably written without a unit (`bare-timeouts.ts`). Missing: none. */
   bareTimeoutsMs: list(finite).optional(),
-  /** Only release 0.2.0 adds to this, or reads it (`upgrade/level-2-edits.ts`). */
+  /** Only the rules of feature level 2 add to this, or read it (`upgrade/level-2-edits.ts`). */
   abandoned: table(fields({ node: name, epoch })).optional(),
   /** The images that have had the data (`image-pin.ts`). Missing: none. */
   images: list(imagePinSchema).optional(),

@@ -94,7 +94,7 @@ function withoutResourceKeys(source: Source, path: Path, group: unknown): unknow
 }
 
 /**
- * Release 0.1.0 had the type `module`. A node that has run with such a file must start, and serve its other groups.
+ * An old file may have the removed type `module`. A node that has run with it must start, and serve its other groups.
  * The log keeps the group, which no node can run until an operator replaces the resource.
  */
 function hasModule(source: Source, path: Path, group: unknown): boolean {

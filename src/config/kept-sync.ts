@@ -1,8 +1,8 @@
 /**
  * Keeps the mount option `sync` below an nginx that has it already.
  *
- * Releases up to 0.3.0 added the option for every nginx, so the files of those groups do not name it. Without this
- * rule, an unchanged file would restart the group. `async` removes it.
+ * Daemons up to feature level 3 add the option for every nginx, so the files of those groups do not name it. Without
+ * this rule, an unchanged file would restart the group. `async` removes it.
  */
 import type { GroupDefinition, ResourceDefinition } from '../cluster/definition.ts';
 import { MANIFESTS } from '../resources/manifests.ts';

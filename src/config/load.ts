@@ -88,7 +88,7 @@ export function hasGroupsOnly(raw: unknown): boolean {
   return isMap(raw) && !['cluster', 'members'].some((key) => key in raw);
 }
 
-/** A key that only the releases before 0.1.0 had, if the content has one. */
+/** A key that only the files of the early releases have (`conversion/README.md`), if the content has one. */
 export function earlyKeyOf(raw: unknown): string | undefined {
   return isMap(raw) ? ['profile', 'times'].find((key) => key in raw) : undefined;
 }

@@ -30,12 +30,12 @@ export type EarlyLog = {
 };
 
 /**
- * The numbers that an early directory may have in its file FORMAT. They began again at 1 after 7, and got a new meaning
- * once more. Release 0.2.0 wrote its 2 there before it failed to read the entries. So only the content can tell.
+ * The numbers that an early directory may have in its file FORMAT. Later formats use 1 and 2 as well, and a daemon of
+ * format 2 writes its number there before it fails to read the entries. So only the content can tell.
  */
 const OLDEST_FORMAT = 7;
 const EARLY_FORMATS = [OLDEST_FORMAT, 1, 2];
-/** Release 0.3.0 wrote its number there after 0.2.0. Each rolling upgrade meets it, so a start makes no copy for it. */
+/** A daemon of format 3 writes its number over that 2. Each rolling upgrade meets it, so a start makes no copy. */
 const PREVIOUS_FORMAT = 3;
 
 export function logPathsOf(dataDirectory: string) {
@@ -103,7 +103,7 @@ async function loadCopy(source: string, owner: Omit<Place, 'dataDirectory'>): Pr
   }
 }
 
-/** The first command of a log has `timeouts` since 0.1.0. It had `times` before that, and at first neither. */
+/** The first command of a log has `timeouts`. That of an early log has `times`, or neither key. */
 function isEarly(content: Restored, format: number): boolean {
   if (content.snapshot !== null) return isEarlyState(valueIn(content.snapshot.state));
   const first = content.entries.find((entry) => entry.kind === 'command');

@@ -1,5 +1,5 @@
 /**
- * The only entrance to the conversion of the early releases, which came before 0.1.0. `README.md` explains it.
+ * The only entrance to the conversion of the early releases. `README.md` says which those are, and explains it.
  * No code outside this folder knows their formats.
  */
 export { convertedBackup } from './backup.ts';

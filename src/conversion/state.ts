@@ -110,7 +110,7 @@ function withRemovedTwins(state: ClusterState, early: unknown): ClusterState {
   return { ...state, removed: state.removed.with(-1, { ...newest, initiators }) };
 }
 
-/** Release 0.1.0 has given a new meaning to the same format number. Its states have a key that the early ones lack. */
+/** Early and later states share a format number. Only the later ones have the key `restorable`. */
 export function isEarlyState(state: unknown): boolean {
   return (
     typeof state === 'object' && state !== null && 'groups' in state && !('restorable' in state)

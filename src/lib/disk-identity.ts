@@ -1,6 +1,6 @@
 /**
- * The names of a disk. A SCSI disk may have several designators. Release 0.3.0 chose another one than Linux, and
- * definitions still have that name. So a disk answers to exactly two names, and never to any further designator.
+ * The names of a disk. A SCSI disk may have several designators. A definition from feature level 3 or below may
+ * name another one than Linux chooses. So a disk answers to exactly two names, and never to any further designator.
  * `linux/disk/identity.ts` derives them.
  */
 import { isSameIdentity } from './identity-spelling.ts';
@@ -8,7 +8,7 @@ import { isSameIdentity } from './identity-spelling.ts';
 export type DiskIdentity = {
   /** As Linux writes it, without blanks at its end. It is `former` if Linux has none that a definition can hold. */
   readonly wwid: string;
-  /** As release 0.3.0 wrote it. For most disks, it is `wwid`. */
+  /** As a definition from feature level 3 or below has it. For most disks, it is `wwid`. */
   readonly former: string;
 };
 

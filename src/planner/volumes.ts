@@ -28,7 +28,7 @@ export function waitForFence(state: ClusterState, group: GroupState): Wait | nul
 
 /**
  * A first start waits for the best node to mount, and so does a start after a standby. Otherwise the first member would
- * get every group.
+ * get every group. It does not wait for a node that may not mount the volume.
  */
 export function waitForMount(
   input: PlannerInput,

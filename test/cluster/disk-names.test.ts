@@ -52,7 +52,7 @@ const withGroup = (state: ClusterState, name: string) =>
 describe('`disk list` prints', () => {
   it.each([
     ['the wwid of an unused disk', upgraded, wwid],
-    ['the former name while a member runs 0.3.0', mixed, former],
+    ['the former name at feature level 3', mixed, former],
     ['the former name if a group has it', withGroup(upgraded, former), former],
   ])('%s', (_, state, name) => {
     expect(nameChooser(state)(DISK)).toBe(name);
@@ -115,7 +115,7 @@ describe('a node that gets a definition, and does not see the disk itself,', () 
     expect((await apply(state, onDisks('mail', former))).data.changes).toHaveLength(1);
   });
 
-  it('accepts only the former name while a member runs 0.3.0', async () => {
+  it('accepts only the former name at feature level 3', async () => {
     await expect(apply(mixed, onDisks('db', wwid))).rejects.toMatchObject(REFUSED);
     expect((await apply(mixed, onDisks('db', former))).data.changes).toHaveLength(1);
   });
@@ -188,7 +188,7 @@ describe('the disk agent', () => {
     expect(await take(state, former)).toMatchObject(REFUSED);
   });
 
-  it('refuses the wwid while a member runs 0.3.0', async () => {
+  it('refuses the wwid at feature level 3', async () => {
     expect(await take(withGroup(mixed, wwid), wwid)).toMatchObject(REFUSED);
   });
 

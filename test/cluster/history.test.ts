@@ -169,7 +169,7 @@ test('the oldest interruptions of an epoch share a line that spans them all', ()
 test.each<Command>([
   RESUMED,
   { kind: 'expired', group: 'web', expectedEpoch: 1, detail: '', unservedMs: null },
-])('the date of an outage waits until no member runs release 0.2.0: $kind', (command) => {
+])('the date of an outage waits for feature level 3: $kind', (command) => {
   const { outcome } = applyEntry({ ...serving, level: OUTAGE_LEVEL - 1 }, 99, { command });
   expect(outcome).toMatchObject({ code: 'FEATURE_LEVEL_LOW' });
 });

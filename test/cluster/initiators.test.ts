@@ -32,7 +32,6 @@ it('a twin still gets a group without a disk', () => {
   expect(outcomeOf(state, assign('plain', 0, 'n1')).ok).toBe(true);
 });
 
-// Found by seed 1059 of the family `living`.
 it('a removed twin bars the other one until that has a new name or inherits the old one', () => {
   const left = applyAll(
     twins,

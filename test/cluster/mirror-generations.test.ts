@@ -83,7 +83,7 @@ describe('mirror-join', () => {
     ).toBe(5);
   });
 
-  it('trusts no mark that release 0.2.0 has set', () => {
+  it('trusts no mark that was set at feature level 2', () => {
     expect(mirrorAfter(degraded, upgrade, joinWith(null)).mark).toBeNull();
   });
 
@@ -204,7 +204,7 @@ describe('mirror-grow', () => {
   it.each<[string, ClusterState, Command, string]>([
     ['a smaller size', pairedV2, { ...grow, legBytes: SIZES.legBytes }, 'MIRROR_CHANGED'],
     ['one current leg', degradedV2, grow, 'GROW_IMPOSSIBLE'],
-    ['a mirror of release 0.2.0', applyAll(paired, upgrade), grow, 'GROW_IMPOSSIBLE'],
+    ['a mirror with the first label version', applyAll(paired, upgrade), grow, 'GROW_IMPOSSIBLE'],
     ['a takeover that comes twice', applyAll(growing, takeover), takeover, 'MIRROR_CHANGED'],
     [
       'a takeover after the other leg is stale',

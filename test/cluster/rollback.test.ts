@@ -168,7 +168,7 @@ it('a renamed service gets its record of the data back', () => {
   expect(shop(reported(renamed, 'main')).serviceData).toEqual(shop(SERVING).serviceData);
 });
 
-it('an edit of release 0.2.0 is never rolled back, also after the upgrade', () => {
+it('an edit of feature level 2 is never rolled back, also after the upgrade', () => {
   const upgraded = applyAll(edited(servingAt(2), MISTYPED), {
     kind: 'set-level',
     level: ROLLBACK_LEVEL,
@@ -234,11 +234,11 @@ describe('an edit with a new program', () => {
     expect(shop(state).definition.resources).toEqual(UPGRADED);
   });
 
-  it('stops the group while a member of release 0.3.0 would roll it back', () => {
+  it('stops the group while a member of feature level 3 would roll it back', () => {
     expect(planOf(servingAt(ROLLBACK_LEVEL))).toMatchObject([{ command: { whenDown: true } }]);
   });
 
-  it('replays as it ran, in a log of release 0.3.0', () => {
+  it('replays as it ran, in a log of feature level 3', () => {
     const editing = applyAll(servingAt(ROLLBACK_LEVEL), commandFor(SERVING, UPGRADED));
     expect(shop(reported(editing, 'db')).definition.resources).toEqual(PROVEN);
   });

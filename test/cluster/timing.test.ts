@@ -92,7 +92,7 @@ test('the history keeps the return of a member', () => {
   expect(refusal(state, { ...command, node: 'n9' })).toContain('UNKNOWN_NODE');
 });
 
-test('the second interconnect can go only when no member has release 0.2.0', () => {
+test('the second interconnect can go only from feature level 3 on', () => {
   const removal = {
     kind: 'set-interconnect',
     interconnect: 'net-b',

@@ -1,4 +1,4 @@
-/** The file of a node with a conflict that release 0.1.0 accepted. */
+/** The file of a node with a conflict that feature level 1 accepts. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -42,7 +42,7 @@ describe('a routed address', () => {
     expect(read(MAC, ADDRESS).resources[1]?.parameters).not.toHaveProperty('on');
   });
 
-  it('waits until no member has release 0.2.0', () => {
+  it('waits for feature level 3', () => {
     const command = { kind: 'define-group', definition: read(ADDRESS), by: 'ada' } as const;
     expect(levelNeeded(command as Parameters<typeof levelNeeded>[0])).toBe(ROUTED_LEVEL);
   });

@@ -224,7 +224,6 @@ it('an application that hangs for good is restarted twice, and then moved', asyn
   expect(group().failures).toMatchObject([{ node: 'node1', code: 'MONITOR_TIMED_OUT' }]);
 });
 
-// Seed 89 of the family `mixed` found this.
 it('a stalled owner that reaches the leader only through a third node loses its group', async () => {
   await boot();
   cluster.leader()?.runtime.post({ kind: 'transfer', to: 'node3', timeoutMs: 1_000 });

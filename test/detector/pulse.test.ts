@@ -181,7 +181,7 @@ it('under any loss and delay, a node has lost its peer before that peer finds it
   const delays = fc.array(delay, { minLength: 1, maxLength: 2 });
   const weather = fc.array(fc.tuple(delays, delays), { minLength: 12, maxLength: 12 });
   let darkTicks = 0;
-  // Release 0.2.0 always has the longest beat, so the two sides may differ.
+  // Each side chooses its own beat, so the two may differ.
   const beats = fc.array(fc.integer({ min: 1, max: 4 }), { minLength: 2, maxLength: 2 });
   const property = fc.property(weather, fc.nat(39), beats, (spells, phase, beatTicks) => {
     const side = (index: number, start: number) => {

@@ -115,7 +115,7 @@ test('it installs, says its version, and is as it was packed', () => {
   expect(dpkg('--verify', 'holdfast')).toBe('');
 });
 
-test('the paths that release 0.3.0 uses during an upgrade still lead to the programs', () => {
+test('the paths that the previous release uses during an upgrade still lead to the programs', () => {
   const old = 'usr/lib/holdfast/bin';
   for (const name of ['node', 'guardian', 'path-gate']) {
     const program = realpathSync(at('usr/libexec/holdfast', name));

@@ -17,7 +17,7 @@ vi.setConfig({ testTimeout: LIMIT_MS });
 
 const [PRODUCTION, STAGING] = ['node4', 'node5'];
 
-/** Release 0.3.0, the last one that gave a cluster no identity. */
+/** A release of feature level 3, which gives a cluster no identity. */
 const WITHOUT_IDENTITY = '924a8414';
 
 async function start(place: EmbeddedCluster, node: string, program = HOLDFAST): Promise<void> {
@@ -54,7 +54,7 @@ function applyArgv({ directory, config }: EmbeddedCluster, name: string): readon
 
 test.each([
   ['this release', false],
-  ['release 0.3.0', true],
+  ['a release without identities', true],
 ])('staging leaves the disk alone if %s has founded both', async (_, isOlder) => {
   const place = await workspace();
   onTestFinished(() => place.remove());

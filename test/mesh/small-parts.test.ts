@@ -46,7 +46,7 @@ describe('greeting', () => {
     });
   });
 
-  /** Releases up to 0.3.0 announce no level, and the oldest ones no release either. */
+  /** Daemons up to feature level 3 announce no level, and the oldest ones no release either. */
   const greetingOf = (fields: object) =>
     encode({ versions: { oldest: 1, newest: 1 }, ...hello, ...fields });
 

@@ -154,7 +154,7 @@ describe('the tables of a mirror', () => {
     expect(new Set(sizes).size).toBe(1);
   });
 
-  it('show the geometry to a new daemon, also those that release 0.2.0 has loaded', () => {
+  it('show the geometry to a new daemon, also those of a daemon of feature level 2', () => {
     const first = geometryOf({ legBytes: 64 * MIB });
     for (const each of [geometry, first])
       expect(geometryIn(TABLES.leg(each, '8:0', devices))).toEqual(each);

@@ -26,7 +26,7 @@ describe('a label', () => {
     expect(labelOf('lab', mirror, 'constructor')).toBeNull();
   });
 
-  it('of release 0.2.0 is still read, and is written again with the signature of a DOS table', () => {
+  it('of version 1 is still read, and is written again with the signature of a DOS table', () => {
     const line =
       'Holdfast mirror 1 {"cluster":"lab","mirror":"mirror-1","node":"n2","leg":"leg-n2",' +
       '"legBytes":36700160,"blockBytes":512}\n';

@@ -1,6 +1,6 @@
 /**
- * A cluster whose group `shop` has a mirror on n1 and n2, and the commands about that mirror. It is at the feature
- * level of release 0.2.0, unless a state is named `…V2` or has been `upgraded`.
+ * A cluster whose group `shop` has a mirror on n1 and n2, and the commands about that mirror. It is at feature
+ * level 2, unless a state is named `…V2` or has been `upgraded`.
  */
 import type { Command } from '../../src/cluster/command.ts';
 import type { GroupDefinition } from '../../src/cluster/definition.ts';

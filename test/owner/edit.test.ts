@@ -153,7 +153,7 @@ describe('an edit', () => {
     );
   });
 
-  test('of release 0.2.0 does not keep a new owner down with a resource that has never worked', () => {
+  test('of feature level 2 does not keep a new owner down with a resource that has never worked', () => {
     const { run, effects } = begin(0, WITH_SIDECAR, 1, { dispensable: ['sidecar'] });
     playUntil(
       run,

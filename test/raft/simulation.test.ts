@@ -14,10 +14,10 @@ test(`no seed of ${SEEDS} breaks an invariant or fails to recover`, () => {
   checkSeeds({ first: FIRST_SEED, seeds: SEEDS });
 });
 
-/** Each showed a fault once, which is told beside it. */
+/** Seeds that reach a rare situation, each with the mistake that it would reveal. */
 const KEPT: readonly (readonly [number, string])[] = [
-  [111, 'a voter that an uncommitted change left out did not campaign, and nobody else could win'],
-  [124, 'a compaction moved the place of the configuration in force'],
+  [111, 'a voter that an uncommitted change leaves out does not campaign, and nobody else can win'],
+  [124, 'a compaction moves the place of the configuration in force'],
   [1257, 'the same, in the middle of a joint configuration'],
 ];
 

@@ -20,7 +20,7 @@ import { isPipe, readInput } from '../../linux/input.ts';
 import { type CommandContext, printResult, snapshotOf } from '../command.ts';
 
 const FORMAT = 'holdfast cluster backup 1';
-/** The same format, as the releases up to 0.1.0 named it. */
+/** Older backups have this name for the same format. */
 const OLD_FORMAT = 'holdfast backup 1';
 
 const backupSchema = z.object({

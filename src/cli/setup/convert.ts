@@ -1,5 +1,5 @@
 /**
- * `holdfast cluster recover` on the files of a release before 0.1.0: it converts them, and all members stay.
+ * `holdfast cluster recover` on the files of an early release: it converts them, and all members stay.
  * The operator runs it on every node, and names the same source each time (`conversion/README.md`).
  */
 import { membersInOrder } from '../../cluster/queries.ts';

@@ -1,7 +1,7 @@
 /**
  * `holdfast cluster recover` makes one survivor a cluster of its own, after the majority is lost for good. It works on
  * the data directory while the daemon is stopped. Without `--force` it only says what would be lost.
- * The files of a release before 0.1.0 go to `convert.ts`.
+ * The files of an early release (`conversion/README.md`) go to `convert.ts`.
  */
 
 import { join } from 'node:path';

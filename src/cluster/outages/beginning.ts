@@ -69,8 +69,8 @@ export function lastServedMs(
 }
 
 /**
- * After an ordinary release, the owner still serves. An assignment of release 0.2.0 says how long the detection took.
- * Any other entry lacks its date because the cluster was recovered or restored, so nothing is known.
+ * After an ordinary release, the owner still serves. An assignment below `OUTAGE_LEVEL` says how long the detection
+ * took. Any other entry lacks its date because the cluster was recovered or restored, so nothing is known.
  */
 function undatedMs({ event, timings }: Happening): Millis | null {
   if (event === 'released') return 0;

@@ -1,6 +1,6 @@
 /**
  * The only claims that feature level 1 knows: a volume shares neither its disk nor its directory.
- * A log of release 0.2.0 may still begin with definitions at that level, also with refused ones. Its replay must give
+ * A stored log may still begin with definitions at that level, also with refused ones. Its replay must give
  * the same state on every node, so this rule and its spellings must never change.
  */
 import { type Refused, refuse } from '../apply/result.ts';

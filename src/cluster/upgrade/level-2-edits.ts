@@ -1,10 +1,10 @@
 /**
- * The rules of release 0.2.0 for edits and optional resources. Its log must replay to the same state. No daemon of this
- * release proposes `abandon`, or obeys it.
+ * The rules of feature level 2 for edits and optional resources. A log of that level must replay to the same state. No
+ * daemon of this release proposes `abandon`, or obeys it.
  *
- * An edit that it has left open is never rolled back, because parts of it may have served for months. Nor can it count
- * as proven, because the next owner would then fail on an addition that has never worked. So the state keeps such an
- * edit as it is, and `../open-edit.ts` presents it in today's terms.
+ * An edit that was left open at that level is never rolled back, because parts of it may have served for months. Nor
+ * can it count as proven, because the next owner would then fail on an addition that has never worked. So the state
+ * keeps such an edit as it is, and `../open-edit.ts` presents it in the terms of the current level.
  */
 import { acceptGroup, type GroupRule, refuse } from '../apply/result.ts';
 import type { ResourceFailure } from '../command.ts';

@@ -9,7 +9,7 @@ import { isMirror, mirrorSettings } from '../mirror.ts';
 /** The level at which every log begins. */
 export const FIRST_LEVEL = 1;
 
-/** The level of release 0.2.0. */
+/** From this level on, the log has mirrors, edits of running groups, and the records of a service's data. */
 export const BASE_LEVEL = 2;
 
 /**
@@ -97,7 +97,7 @@ function hasKeyRouted(command: Command): boolean {
   );
 }
 
-/** Release 0.2.0 refuses these commands at the first level, and all replicas must refuse the same. */
+/** These commands are refused at the first level, and every replay of a log must refuse the same. */
 function usesBaseFields(command: Command): boolean {
   if (command.kind === 'release' && command.flushAhead !== undefined) return true;
   if (command.kind === 'member-report') return command.report.kind === 'stays';

@@ -10,7 +10,7 @@ declare const HOLDFAST_BUNDLED_VERSION: string | undefined;
 /** Neither sources nor `package.json` lie beside a bundle: what it starts are bundles too. */
 export const isBundled: boolean = typeof HOLDFAST_BUNDLED_VERSION === 'string';
 
-/** As in `package.json`: "0.1.0". */
+/** As in `package.json`: "1.2.3". */
 export function releaseVersion(): string {
   if (typeof HOLDFAST_BUNDLED_VERSION === 'string') return HOLDFAST_BUNDLED_VERSION;
   const text = readFileSync(new URL('../../../package.json', import.meta.url), 'utf8');

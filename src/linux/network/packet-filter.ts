@@ -59,7 +59,7 @@ const MARGIN_PER_ADDRESS_MS: Millis = 0.1;
 /** The stamp of a list from which an address was removed. */
 const NO_LIST = 0;
 const LARGEST_STAMP = 0xffff_ffff;
-/** A rule set that was saved under release 0.1.0 has no stamp, but this element of the gate. It outlasts upgrades. */
+/** A rule set in the oldest layout has no stamp, but this element of the gate. A saved copy outlasts upgrades. */
 const OLD_MARK = '0xffff';
 /** Longer than any group stays suspended. It ends a suspension whose `forget` was lost with a guardian. */
 export const LONGEST_SUSPENSION_MS: Millis = 15 * 60_000;
@@ -251,7 +251,7 @@ export class PacketFilter {
       const place = await this.#place();
       const elements = lines(place, addresses).join('\n');
       const { ok } = await this.#nftables().apply(elements);
-      // Elements need their sets. These are missing at the first use, after a flush, and in a table of 0.1.0.
+      // Elements need their sets. These are missing at the first use, after a flush, and in the oldest layout.
       if (!ok) await this.#perform(`${installation(place)}\n${elements}`);
     });
     this.#queued = { lines, addresses, done };
@@ -356,7 +356,7 @@ const listing = (place: Place, addresses: readonly Address[], stamp: number) => 
 
 /**
  * Adding an element that is there leaves its old timeout; so it goes and comes in one transaction. That fails if any
- * process has blocked an address or replaced the tables since `listing`, or has loaded a list of release 0.1.0.
+ * process has blocked an address or replaced the tables since `listing`, or has loaded a list with `OLD_MARK`.
  */
 function openingGate(
   { table, layout }: Place,

@@ -216,7 +216,7 @@ export class ProgramLog {
       sizeOf(this.#older),
       this.#base ?? readFile(`${this.path}.position`, 'utf8').then(Number, () => 0),
     ]);
-    // Release 0.3.0 has left no position, and a crash may have left a torn one.
+    // The previous release leaves no position, and a crash may have left a torn one.
     let base = this.#base ?? Math.max(Number.isSafeInteger(known) ? known : 0, olderSize);
     if (base + size < this.#end) this.#floor = base = this.#end;
     this.#base = base;

@@ -33,7 +33,7 @@ export async function readLog(log: ProgramLog, cursor: string): Promise<Piece> {
 
 function positionOf(cursor: string, { base, end }: Extent): number {
   if (cursor === '') return Math.max(0, end - PIECE_BYTES);
-  // The cursor of release 0.3.0 is an offset in the newest file.
+  // A cursor of the previous release is an offset in the newest file.
   const position = cursor.startsWith('p=') ? Number(cursor.slice(2)) : base + Number(cursor);
   // A position beyond the end belongs to a log that was removed.
   return Number.isSafeInteger(position) && position <= end ? position : base;

@@ -30,7 +30,7 @@ const helloSchema = z.object({
   linkedTo: counter.optional(),
   /** The version of Holdfast. */
   release: id.optional(),
-  /** The highest feature level that the sender knows. Releases up to 0.3.0 leave it out. */
+  /** The highest feature level that the sender knows. A daemon of level 3 or below leaves it out. */
   level: counter.optional(),
 });
 export type Hello = Readonly<z.infer<typeof helloSchema>>;

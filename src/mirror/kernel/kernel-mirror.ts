@@ -228,7 +228,7 @@ class KernelMirror implements MirrorPort {
     await this.#reroute(TABLES.throughPair(this.#geometry, this.#numbers('pair')));
   }
 
-  /** `top` must be paused. A stack that release 0.2.0 has built has no `route`. */
+  /** `top` must be paused. A stack that a daemon of feature level 2 has built has no `route`. */
   async #reroute(targets: readonly Target[]): Promise<void> {
     if (this.#withTable('route') === null) return;
     await loadTable(this.#maps.nameOf('route'), targets);

@@ -130,7 +130,7 @@ function mirrorStatus(
   return problem === undefined ? { ...known, state: 'pairing' } : degraded(problem);
 }
 
-/** Empty for a pairing that release 0.2.0 has begun. */
+/** Empty for a pairing that began below `GENERATION_LEVEL`. */
 function linkOf(
   { pairing, isReplicated }: MirrorState,
   definition: ResourceDefinition,

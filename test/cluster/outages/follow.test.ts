@@ -41,7 +41,7 @@ describe.each([RECORD_LEVEL, MINIMUM_LEVEL])('at feature level %i', (level) => {
     });
   });
 
-  it('a failover under release 0.2.0 begins with its detection', () => {
+  it('a failover at feature level 2 begins with its detection', () => {
     const timings = [
       { phase: 'detect', node: 'n3', startedMs: 7, durationMs: 222, incarnation: 1 },
     ] as const;

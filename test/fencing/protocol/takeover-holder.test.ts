@@ -1,7 +1,6 @@
 /**
- * The reservation holder is judged like every other key, since it
- * may have come between READ KEYS and READ RESERVATION; a reservation that was gone for a while asks
- * for a reset. Found by `../exploration`.
+ * The reservation holder is judged like every other key, since it may have come between READ KEYS and READ RESERVATION.
+ * A reservation that was gone for a while asks for a reset.
  */
 import { describe, expect, it } from 'vitest';
 import { packKey } from '../../../src/fencing/protocol/key.ts';

@@ -1,4 +1,4 @@
-/** The names of a disk. The expected `wwid`s follow from Linux' source, and the `former` ones from release 0.3.0. */
+/** The names of a disk. The expected `wwid`s follow from Linux' source, and the `former` ones from feature level 3. */
 import { describe, expect, it } from 'vitest';
 import { identityOf } from '../../../src/linux/disk/identity.ts';
 import { eui, GLOBAL, LOCAL, naa, nameString, ofPort, page, TGT, t10 } from './pages.ts';

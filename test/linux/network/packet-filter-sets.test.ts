@@ -140,7 +140,7 @@ describe.each([
     },
   );
 
-  it('a renewal closes the addresses of a rule set that was saved under release 0.1.0', async () => {
+  it('a renewal closes the addresses of a saved rule set that has no stamp', async () => {
     const { kernel, filter, passing } = await aMachine();
     await filter.open([A], 6_000);
     for (const table of kernel.ruleset.keys())

@@ -122,7 +122,7 @@ test('where the file must be truncated, a busy program never has a line repeated
   if (got.length < 300_000) expect(text).toContain('holdfast: output may be missing here');
 }, 60_000);
 
-test('the files and the cursor of release 0.3.0 are read on', async () => {
+test('the files and the cursor of the previous release are read on', async () => {
   const log = aLog(DISK);
   writeFileSync(`${log.path}.1`, 'older\n');
   writeFileSync(log.path, 'read\nunread\n');

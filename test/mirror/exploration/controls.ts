@@ -63,7 +63,7 @@ const trustsEachCheckpoint: Rules = {
   },
 };
 
-/** As release 0.2.0 does, it takes a leg whose era has reached the mark. */
+/** As at feature level 2, it takes a leg whose era has reached the mark. */
 const joinsByEra: Rules = {
   ...REAL,
   apply: (state, index, { command }) => {

@@ -17,7 +17,7 @@ export type Scope = Readonly<Budget> & {
    * - `created`: the disks are new, and nobody owns the group.
    * - `paired`: n1 serves, and both legs are current.
    * - `formatted`: after `paired`, both disks got an image. Then came a write, and the eras began again on n2.
-   * - `upgraded`: like `paired`, but as release 0.2.0 has left it, and with new daemons. There is no generation yet.
+   * - `upgraded`: like `paired`, but from feature level 2, and with new daemons. There is no generation yet.
    */
   readonly start: 'created' | 'paired' | 'formatted' | 'upgraded';
   readonly kinds: readonly Fault[];

@@ -38,7 +38,7 @@ export const SMALL_SCOPES: Readonly<Record<string, Scope>> = {
     kinds: ['restore'],
   },
   'an image from before the eras began again, and a takeover': { ...OLD_IMAGE, assigns: 1 },
-  'a takeover at any moment after an upgrade from release 0.2.0': {
+  'a takeover at any moment after an upgrade from feature level 2': {
     ...QUIET,
     start: 'upgraded',
     writes: 1,

@@ -72,7 +72,7 @@ describe('create', () => {
     expect(currentLegs(stage.mirror)).toEqual(['n1']);
   });
 
-  it('writes nothing while a member still runs release 0.3.0', async () => {
+  it('writes nothing while a member still runs the previous release', async () => {
     const stage = new MirrorStage();
     stage.state = { ...stage.state, level: MINIMUM_LEVEL };
     await expectRefusal(stage, stage.commands.create(CREATE, 'ada'), 'FEATURE_LEVEL_LOW');

@@ -20,8 +20,8 @@ const ofFirstRelease = (copy: string) =>
 const FILES = {
   'after a flush': afterFlush,
   'without a flush': (copy: string) => copy,
-  'from 0.1.0 after a flush': (copy: string) => afterFlush(ofFirstRelease(copy)),
-  'from 0.1.0 without a flush': ofFirstRelease,
+  'without a stamp, after a flush': (copy: string) => afterFlush(ofFirstRelease(copy)),
+  'without a stamp or a flush': ofFirstRelease,
 };
 
 export function savedRulesetScenarios(stage: NetworkStage): readonly Scenario[] {

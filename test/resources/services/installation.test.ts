@@ -71,7 +71,7 @@ it("a version counts only with its program's name", () => {
     detail: 'the data need Redis 8.8, but this node has Valkey 9.1',
   });
   expect(judge(redis, written, [valkey, written]).status).toBe(0);
-  // Release 0.2.0 has recorded no name.
+  // A record of feature level 2 has no name.
   expect(judge(redis, { version: '8.8' }, [valkey]).status).toBe(0);
 });
 

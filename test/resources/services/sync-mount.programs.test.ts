@@ -12,7 +12,7 @@ await requireKernel('Btrfs');
 describe('a copy that Samba makes for a client, before the client deletes the original', {
   timeout: 120_000,
 }, () => {
-  /** `verb` runs on a mount as version 0.1.0 defined it. Returns what the files hold after a power loss. */
+  /** `verb` runs on a mount that has `dirsync` and lacks `sync`. Returns what the files hold after a power loss. */
   async function afterPowerLoss(verb: 'start' | 'monitor' | null) {
     const { act, admit, write, read, shell, disk } = await runService('samba');
     await admit();
@@ -137,7 +137,7 @@ describe('MariaDB', { timeout: 120_000 }, () => {
     ['ext4', 0],
     ['xfs', 190],
   ] as const)(
-    'starts on %s as version 0.1.0 defined it, and its monitor answers %i',
+    'starts on %s with a definition that lacks `sync`, and its monitor answers %i',
     async (fstype, status) => {
       const { act, shell } = await prepareService('mariadb', { fstype, mountOption: 'defaults' });
       expect(await act('start')).toMatchObject({ status: 0 });

@@ -102,7 +102,7 @@ function scenariosOf(network: string): readonly Scenario[] {
       await once(connect(port, address), 'connect');
       await act('stop');
     }),
-    scenario(23, 'a table of 0.1.0 gets the new rules while it serves', async (address) => {
+    scenario(23, 'an old table gets the new rules while it serves', async (address) => {
       const { guardian, act, moveAway } = aNode(address);
       await act('start');
       const table = `inet ${guardian.table}`;

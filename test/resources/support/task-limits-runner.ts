@@ -49,7 +49,7 @@ async function untilFull(cgroup: string, tasks: string): Promise<void> {
   assert.equal(textOf(`${cgroup}/pids.max`), tasks);
 }
 
-// Without the controller, the cgroups lie below the unit, as they did in release 0.3.0.
+// Without the controller, the cgroups lie below the unit.
 const server = application('server', 'sleep', '600');
 const flag = resource('ocf', { agent: 'lab:flag' }, { name: 'flag' });
 mkdirSync(`${places.root}/resource.d/lab`, { recursive: true });

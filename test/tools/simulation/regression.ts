@@ -1,4 +1,4 @@
-/** The files in `regressions/`. Each holds a script that once broke a rule, with one strike on each line. */
+/** The files in `regressions/`. Each holds a script that provokes a rare situation, with one strike on each line. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Script, Strike } from './script.ts';

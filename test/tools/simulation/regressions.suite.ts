@@ -1,4 +1,4 @@
-/** Every script that once broke something. */
+/** Runs every saved script of `regressions/`. */
 import { expect, it } from 'vitest';
 import { expectGuaranteesKept } from './expect-promises.ts';
 import { readRegression, regressionFiles } from './regression.ts';
@@ -7,6 +7,6 @@ it('there are such scripts', () => {
   expect(regressionFiles()).not.toEqual([]);
 });
 
-it.each(regressionFiles())('%s breaks nothing any more', async (file) => {
+it.each(regressionFiles())('%s breaks nothing', async (file) => {
   await expectGuaranteesKept(readRegression(file));
 });

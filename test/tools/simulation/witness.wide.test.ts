@@ -215,7 +215,6 @@ describe('two servers and a witness', () => {
     expect(voters()).toEqual(['node1', 'node3']);
   });
 
-  // Found by seeds 1036 and 1055 of the storm with 12 groups.
   it('never depend on one server and the witness alone', async () => {
     const { first, second, pass } = await twoServers();
     setRole(first, second.name, 'learner');
@@ -246,7 +245,7 @@ describe('two servers and a witness', () => {
     },
   );
 
-  // Found by seed 100155: the healed disk had room again, but the simulation did not tell the daemon.
+  // The simulation must tell the daemon that its disk has free space again, also when all faults end at once.
   it('serve on one server whose disk was full until the faults ended', async () => {
     const script = scriptOf({ seed: 2, family: 'witness', groups: 2, safetyMs: 2_000, faults: [] });
     const strikes = [0, 1].map((host) => blow(1_000, 'log-full', 60_000, { host }));

@@ -78,6 +78,7 @@ type Attempt = Action & {
   stopClock?: StorageClock;
 };
 
+/** A suspension must not wait for an earlier `resume`, or the application would run without a lease (P4). */
 const INTERRUPTS: Partial<Record<ActionVerb, readonly ActionVerb[]>> = {
   suspend: ['resume', 'repair'],
   stop: ['prepare', 'start', 'repair'],

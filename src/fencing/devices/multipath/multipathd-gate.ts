@@ -26,7 +26,7 @@ const MULTIPATHD_TIMEOUT_MS: Millis = 4_000;
 export type GateOptions = {
   /** The paths of the map, such as `/dev/sda`. */
   readonly members: readonly PathId[];
-  /** Names the folder if the kernel has no `wwid` for the disk. Release 0.3.0 has always used it. */
+  /** Names the folder if the kernel has no `wwid` for the disk. The previous release always uses it. */
   readonly identity: string;
   readonly root?: string;
   readonly sysBlock?: string;
@@ -43,7 +43,7 @@ export class MultipathdGate implements PathGate {
     this.#byIdentity = folderOf(identity);
   }
 
-  /** Takes over the tickets of a daemon of release 0.3.0. Otherwise a path that it has removed would never return. */
+  /** Takes over the tickets of the previous release. Otherwise a path that it has removed would never return. */
   get #folder(): string {
     if (!existsSync(this.#byWwid) && existsSync(this.#byIdentity))
       change(() => renameSync(this.#byIdentity, this.#byWwid));

@@ -29,7 +29,7 @@ describe('a disk that its definition names differently than the kernel', () => {
 
   it.each([
     ['has its tickets where the script of udev looks', GLOBAL],
-    ['keeps the tickets of release 0.3.0', LOCAL],
+    ['keeps the tickets of the previous release', LOCAL],
   ])('%s', (_, name) => {
     const root = scratch('holdfast-gate-');
     mkdirSync(join(root, `naa${name}`));

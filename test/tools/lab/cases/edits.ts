@@ -221,7 +221,7 @@ async function failOverInEdit(round: Round): Promise<void> {
   await boot();
 }
 
-/** Finding 5 of the review of 0.2.0. The addition is now rolled back, so the next owner does not retry it. */
+/** An addition that fails is rolled back, so the next owner does not retry it. */
 async function failOverAfterMistakes(round: Round): Promise<void> {
   const { resources } = round.group.definition;
   const { owner, epoch } = round.roles();
@@ -237,7 +237,7 @@ async function failOverAfterMistakes(round: Round): Promise<void> {
   await boot();
 }
 
-/** Findings 2 and 6 of that review. The optional resources are now killed in the blackout, and start again after it. */
+/** Optional resources are killed in a blackout, and start again after it. The database keeps its process. */
 async function outliveBrokenAgent(round: Round): Promise<void> {
   const { resources } = round.group.definition;
   const { owner, epoch } = round.roles();

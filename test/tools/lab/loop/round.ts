@@ -31,7 +31,7 @@ import { lackOfService, troubles } from './recovery.ts';
 import type { Site, SiteGroup } from './site.ts';
 
 /**
- * Beyond the longest waits that docs/install/limits.md names: 35 s for a restart, and 75 s for a takeover on a silent
+ * Beyond the longest waits of the cluster: 35 s for a restart, and 75 s for a takeover on a silent
  * disk.
  */
 export const RECOVERY_LIMIT_MS = { native: 120_000, kernel: 180_000 };
@@ -325,7 +325,7 @@ export async function takeRecord(site: Site) {
 type Past = Pick<RoundRecord, 'history' | 'outages'>;
 const NO_PAST: Past = { history: null, outages: null };
 
-/** Guests have wall clocks of their own. Release 0.2.0 dates no outage, and 0.3.0 keeps no record of them. */
+/** Guests have wall clocks of their own. Feature level 2 dates no outage, and level 3 keeps no record of them. */
 async function pastOf(site: Site, sinceAt: number): Promise<Past> {
   const { lab, all } = site;
   if (lab.kind === 'kernel') return NO_PAST;

@@ -2,7 +2,7 @@
  * The target has a write's command, and still waits for its data, when another node takes the disk. An owner that is
  * frozen or cut off leaves such writes behind. They must never land (P2), and must not hold the takeover up for good.
  *
- * Holdfast does not run. The reset hangs on Debian 12's target: see `../findings.md`.
+ * Holdfast does not run. The reset hangs on Debian 12's target: see `../pitfalls.md`.
  */
 import { PORTAL_GROUP, repositoryRoot, until } from '../kernel/index.ts';
 import type { Lab } from '../lab.ts';
