@@ -115,7 +115,7 @@ function colocation(settings: Values, dependent: Side, provider: Side): Link {
   const unlinked = (advice: string): Link => ({ ...loose(advice), dependents: [] });
   if (isUnpromoted(provider.state) && score > 0) {
     const advice =
-      'Nothing can use the standby of a mirror or a database. For queries, see docs/configure/read-replica.md.';
+      'Nothing can use the standby of a mirror or a database. For queries, see docs/configure/postgresql.md.';
     return { kind: 'unpromoted', ...sides, advice };
   }
   if (!isServing(dependent.state) || !isServing(provider.state))

@@ -6,7 +6,7 @@ export const SERVERS = {
     cause: "the service's data is missing, and Holdfast initializes a data directory only once",
     remedy:
       'bring the data back and run `holdfast cleanup GROUP`; for a backup, ' +
-      'see "Restore a database" in docs/operate/runbooks.md. `holdfast data accept GROUP --empty` starts over, ' +
+      'see docs/configure/service-data.md. `holdfast data accept GROUP --empty` starts over, ' +
       'and clients then find none of their data',
     lasts: true,
   },
@@ -19,8 +19,7 @@ export const SERVERS = {
   },
   SERVICE_DATA_UNSUITABLE: {
     cause: 'the service cannot safely use the data in its directory',
-    remedy:
-      'convert the data as the message and docs/configure/migrate.md describe, and run `holdfast cleanup GROUP`',
+    remedy: 'convert the data as the message describes, and run `holdfast cleanup GROUP`',
     lasts: true,
   },
   SERVICE_DATA_LOCAL: {
@@ -85,7 +84,7 @@ export const SERVERS = {
     cause: "this node lacks the program or the version that the service's data requires",
     remedy:
       'install that version; to upgrade the data, take a backup, ' +
-      'and follow "Upgrade a database to a new major version" in docs/operate/runbooks.md',
+      'and follow docs/configure/postgresql.md, mysql.md or redis.md',
   },
   SERVICE_COLLATION_DIFFERS: {
     cause:
@@ -93,7 +92,7 @@ export const SERVERS = {
     remedy:
       'use a node with the same glibc and ICU; or stop the clients, ' +
       'run `holdfast data accept GROUP --collation NODE`, move the group there and REINDEX. Until then, ' +
-      'queries miss rows; see docs/operate/runbooks.md',
+      'queries miss rows; see docs/configure/postgresql.md',
     lasts: true,
   },
   SERVICE_NEED_MISSING: {
@@ -110,14 +109,14 @@ export const SERVERS = {
     cause:
       'a read replica answers with outdated data, because its stream is broken or its replay lags',
     remedy:
-      'fix the cause that the message names, and the replica catches up by itself; see docs/configure/read-replica.md',
+      'fix the cause that the message names, and the replica catches up by itself; see docs/configure/postgresql.md',
   },
   SERVICE_REPLICA_PROMOTED: {
     cause:
       'a server with `role: read-replica` has left its recovery, and no longer follows its primary',
     remedy:
       'if that was meant, remove `role`; otherwise save its new rows and copy it again; ' +
-      'see docs/configure/read-replica.md',
+      'see docs/configure/postgresql.md',
   },
   SERVICE_SHADOWED: {
     cause:

@@ -54,7 +54,7 @@ export async function reportUnprotected(all: readonly Uploads[], setup: Setup): 
     if (isProtected || !hidesErrors(root)) continue;
     throw unsuitable(
       `an I/O error can undo an upload into ${uploads.root}; put it on XFS, or pass it through ` +
-        'a bind mount of the same disk (docs/configure/recipes.md)',
+        'a bind mount of the same disk (docs/reference/resource-types.md)',
     );
   }
 }

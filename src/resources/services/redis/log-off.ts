@@ -127,7 +127,7 @@ export async function reportNewerSnapshot(
     if ((await setup.metadata(kept)) === null) continue;
     throw unsuitable(
       `${kept} may have writes that Redis does not serve, if its log was off; ` +
-        'remove that file, or restore it as docs/configure/service-data.md says',
+        'remove that file, or restore it as docs/configure/redis.md says',
     );
   }
 }

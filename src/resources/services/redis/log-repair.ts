@@ -76,7 +76,7 @@ export async function repairLog(log: string, site: Site, setup: Setup): Promise<
   if (gap !== null && gap + SMALLEST_BLOCK_BYTES <= readable) {
     // Redis would serve zeros in a value. But it may have done so before, and acknowledged more writes since.
     throw unsuitable(
-      `${log} has unwritten blocks inside a value, at byte ${gap}; see "I/O errors" in docs/configure/recipes.md`,
+      `${log} has unwritten blocks inside a value, at byte ${gap}; see docs/configure/redis.md`,
     );
   }
   const lineStart = await startOfLine(log, gap ?? size, setup);

@@ -78,6 +78,6 @@ export async function reportKeptSnapshot(
   const kept = `${site.directory}/${snapshot}${NOT_LOADED}`;
   if (isLogEnabled || !(await setup.exists(kept))) return;
   throw unsuitable(
-    `Redis serves its log, and not ${kept}; remove that file, or restore it as docs/configure/service-data.md says`,
+    `Redis serves its log, and not ${kept}; remove that file, or restore it as docs/configure/redis.md says`,
   );
 }

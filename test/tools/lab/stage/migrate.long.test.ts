@@ -1,6 +1,6 @@
 /**
- * Types docs/configure/migrate.md and the restore of docs/configure/service-data.md, on the databases that Debian's
- * packages have made.
+ * Types the manual's migration of each database, and the restore of docs/configure/service-data.md, on the databases
+ * that Debian's packages have made.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** Moves a site of Debian's nginx in by docs/configure/migrate.md: with an upstream, a map, several hosts and TLS. */
+/** Moves a site of Debian's nginx in by docs/configure/recipes.md: with an upstream, a map, several hosts and TLS. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-/** Adds a read replica and a proxy to a database, by docs/configure/read-replica.md and docs/configure/recipes.md. */
+/** Adds a read replica and a proxy to a database, by docs/configure/postgresql.md and docs/configure/recipes.md. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';

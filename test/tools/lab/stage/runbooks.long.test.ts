@@ -1,6 +1,6 @@
 /**
- * Types the commands of docs/operate/runbooks.md on real daemons with a real PostgreSQL, and checks the data as a
- * client.
+ * Types the power-down, the backup and the restore of the manual on real daemons with a real PostgreSQL, and checks
+ * the data as a client.
  */
 import { beforeAll, expect, it } from 'vitest';
 import { POSTGRESQL } from '../../sandbox/needs.ts';

@@ -1,6 +1,6 @@
 /**
  * PostgreSQL with an archive, replicas and a subscriber, through moves and failovers. It types
- * docs/operate/runbooks.md.
+ * docs/configure/postgresql.md.
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
