@@ -17,7 +17,7 @@ export type LegNodes = readonly string[] | Blank<readonly string[]>;
 export const WAY_FROM_DRBD =
   'A new mirror is empty, and `holdfast mirror create` starts all that its group has. ' +
   'So apply the group with its storage alone, copy the data from DRBD, and only then add the rest: ' +
-  'see "Move onto a mirror" in docs/configure/migrate.md.';
+  'see "Move onto a mirror" in docs/install/from-pacemaker.md.';
 
 /** `resource` is known only for a link below `by-res`. */
 type Volume = { readonly name: string; readonly resource?: string };

@@ -126,7 +126,7 @@ describe('DRBD', () => {
       on('r0'),
     );
     expect(migrations).toEqual([
-      { id: 'shop', advice: expect.stringContaining('docs/configure/migrate.md') },
+      { id: 'shop', advice: expect.stringContaining('docs/install/from-pacemaker.md') },
     ]);
     expect(text).toMatch(/^# A new mirror is empty/);
   });

@@ -32,6 +32,14 @@ test('other times, places in the log and leaders are the same story', () => {
   expect(normalised(other)).toBe(normalised(TOLD));
 });
 
+test('the version is left out of the comparison and of the page, but an address is not', () => {
+  const member = (version: string) => [`node2  alive  online  voter  0  ${version}  2/2 up`];
+  expect(normalised(member('1.12.3'))).toBe(normalised(member('x.y.z')));
+  const updated = withSteps(PAGE, [{ command: 'holdfast members', output: member('1.12.3') }]);
+  expect(stepsIn(updated)[0]?.output).toEqual(member('x.y.z'));
+  expect(normalised(['web  10.77.3.100  online'])).toContain('10.77.3.100');
+});
+
 test('control: another owner, and a phase that was not measured, are another story', () => {
   const owner = TOLD.map((line) => line.replace('node1', 'node3'));
   expect(normalised(owner)).not.toBe(normalised(TOLD));

@@ -1,7 +1,7 @@
 /**
  * The first steps that the manual tells, as text: commands after `$`, each with what it answered. What
- * differs from run to run (times, places in the log, who leads) counts as the same; who serves and
- * why does not.
+ * differs from run to run (times, places in the log, who leads, the version) counts as the same; who
+ * serves and why does not.
  */
 export type Step = {
   readonly command: string;
@@ -10,6 +10,9 @@ export type Step = {
 };
 
 const BLOCK = /(?<=^```console\n).*?(?=^```$)/ms;
+
+/** The page names no release, so it has this placeholder in the column VERSION. */
+const ANY_VERSION = [/(?<= )\d+\.\d+\.\d+(?= )/g, 'x.y.z'] as const;
 
 /** The steps of the first console block. */
 export function stepsIn(text: string): readonly Step[] {
@@ -27,13 +30,14 @@ export function stepsIn(text: string): readonly Step[] {
 export function withSteps(text: string, steps: readonly Step[]): string {
   const lines = steps.flatMap(({ command, output }) => [
     `$ ${command}`,
-    ...(output.length === 0 ? [] : [...output, '']),
+    ...(output.length === 0 ? [] : [...output.map((line) => line.replace(...ANY_VERSION)), '']),
   ]);
   return text.replace(BLOCK, () => `${lines.join('\n').trimEnd()}\n`);
 }
 
 const SAME: readonly (readonly [RegExp, string])[] = [
   [/\s+/g, ' '],
+  ANY_VERSION,
   [/\b\d+(\.\d+)? (ms|s|min|h)( \d+ (s|min))?\b/g, 'TIME'],
   [/#\d+( \w{3} \d+ [\d:]{8})?/g, '#'],
   [/\b\w{3} \d+ [\d:]{8}/g, 'DATE'],

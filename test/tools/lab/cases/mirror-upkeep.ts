@@ -173,7 +173,7 @@ const WITH_DRBD: SiteChoice = {
     },
   },
 };
-/** The names that docs/configure/migrate.md uses. */
+/** The names that docs/install/from-pacemaker.md uses. */
 const OLD = { disk: '/dev/disk/by-id/virtio-db', directory: '/srv/old' } as const;
 /** The guests have no SSH server. */
 const SSH = {
@@ -204,7 +204,7 @@ async function migrateFromDrbd(round: Round): Promise<void> {
   await startDrbd(round);
   const before = await lab.guest(1).ok(describe(OLD.directory));
   const manual = readFileSync(
-    new URL('../../../../docs/configure/migrate.md', import.meta.url),
+    new URL('../../../../docs/install/from-pacemaker.md', import.meta.url),
     'utf8',
   );
   const [, file = ''] = /```yaml\n([^`]*type: mirror[^`]*)```/.exec(manual) ?? [];
@@ -255,7 +255,7 @@ export const MIRROR_UPKEEP_CASES: readonly Case[] = [
   onMirror('grow', 'a mirror grows with its disks', grow, WITH_SPARE_DISKS),
   onMirror(
     'from-drbd',
-    'docs/configure/migrate.md leads from DRBD to a mirror',
+    'docs/install/from-pacemaker.md leads from DRBD to a mirror',
     migrateFromDrbd,
     WITH_DRBD,
   ),
