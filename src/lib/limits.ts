@@ -1,6 +1,6 @@
 /**
  * The limits on what operators and their scripts hand to Holdfast. The file check, the API and the state machine all
- * take them from here, and a test compares the table in `docs/install/limits.md` with this one.
+ * take them from here, and a test compares the table in `docs/reference/sizes.md` with this one.
  */
 
 export type Limit = {

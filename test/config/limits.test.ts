@@ -24,7 +24,7 @@ const bomb = (first: string) =>
   ].join('\n');
 
 it('the manual has the same table', () => {
-  const page = readFileSync(new URL('../../docs/install/limits.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../docs/reference/sizes.md', import.meta.url), 'utf8');
   const table = /^\| Limit for .*\n.*\n((?:\|.*\n)+)/m.exec(page)?.[1] ?? '';
   const rows = table
     .trim()

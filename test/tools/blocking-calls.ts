@@ -62,7 +62,7 @@ export const EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>
     'linux/host/kernel-log.ts': 1,
     'linux/host/watchdog.ts': 4,
   },
-  'It loads code once, at the first use. See "Times and size" in docs/install/limits.md.': {
+  'It loads code once, at the first use. See docs/reference/sizes.md.': {
     'fencing/devices/choose.ts': 1,
     'start-daemon.ts': 3,
     'operator/server/server.ts': 1,

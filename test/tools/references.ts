@@ -40,7 +40,7 @@ export function commandsPage(): string {
   const never = () => Promise.reject(new Error('the reference runs no command'));
   return `# Commands
 
-This is the output of \`--help\` for each command. [Operate](../operate/daily-work.md) lists the commands by task.
+This is the output of \`--help\` for each command. [Daily work](../operate/daily-work.md) lists the commands by task.
 ${GENERATED}
 
 ${commandSections(createProgram(VERSION, never, never), 'holdfast').join('\n\n')}
@@ -112,7 +112,7 @@ ${GENERATED}
 ## How values are read
 
 A file is YAML in UTF-8, with anchors and \`<<\` if you like.
-[Limits](../install/limits.md#files-and-requests) has its largest
+[Sizes and times](sizes.md#files-and-requests) has its largest
 size.
 
 - **A text is passed on as you wrote it**, with or without quotes. \`UMASK: 0027\`, \`VERSION: 1.10\` and
@@ -130,7 +130,7 @@ size.
 ## Node and cluster keys
 
 These are the top-level keys of \`/etc/holdfast/holdfast.yaml\`, and of a file for \`holdfast apply\`.
-[Operate](../operate/daily-work.md#change-the-settings-of-a-node) explains how to change them.
+[Daily work](../operate/daily-work.md#change-the-settings-of-a-node) explains how to change them.
 
 ${keys(file, (key) => key !== 'groups' && key !== 'volumes')}
 

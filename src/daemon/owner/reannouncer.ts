@@ -1,7 +1,7 @@
 /**
  * Has this node's addresses announced again when a former owner may have taken their clients back.
  *
- * A thawed machine answers for its old addresses until it learns of its successor (docs/install/limits.md, P4). A
+ * A thawed machine answers for its old addresses until it learns of its successor (docs/reference/guarantees.md, P4). A
  * client that hears such an answer keeps the wrong MAC address, and the next regular announcement may be a minute away.
  * So this node announces at two moments:
  *

@@ -36,7 +36,7 @@ export const CONFIG = {
   CONFIG_TOO_LARGE: {
     cause: 'the configuration file, or a group in it, exceeds a limit',
     remedy:
-      'check that this is the right file, or split it; docs/install/limits.md lists the limits',
+      'check that this is the right file, or split it; docs/reference/sizes.md lists the limits',
   },
   CONFIG_UNKNOWN_KEY: {
     cause: 'the configuration has an unknown key',

@@ -1,5 +1,5 @@
 /**
- * What P4 and P5 excuse on an owner that voters have reported dark (docs/install/limits.md).
+ * What P4 and P5 excuse on an owner that voters have reported dark (docs/reference/guarantees.md).
  *
  * - A machine that was frozen, or whose daemon stalled, is excused until it has run for 1.5 detection times.
  *   If a reporter's daemon does not run, that time counts from any reporter's mark.

@@ -142,7 +142,7 @@ function agentsOf({ machine, kernel, clock, random }: Parts): Agents {
       return false;
     },
     comesUpLate: (isAddress) => {
-      // A late application is a limit of P5 in docs/install/limits.md. A late address has no excuse.
+      // A late application is a limit of P5 in docs/reference/guarantees.md. A late address has no excuse.
       if (!isAddress) machine.excuse.thawed(UNDO_MS);
       cluster.judgeAfter(UNDO_MS);
     },

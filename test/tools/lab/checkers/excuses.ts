@@ -1,5 +1,5 @@
 /**
- * When a former owner may still answer. Each excuse is an exception to P4 in docs/install/limits.md, "The guarantees".
+ * When a former owner may still answer. Each excuse is an exception to P4 in docs/reference/guarantees.md.
  */
 
 import type { JournalEntry } from '../journal.ts';

@@ -57,9 +57,9 @@ function checkNode(record: Recording, node: number): readonly string[] {
 }
 
 /**
- * A daemon restart or a disarm "gives the owner one extended lease" (docs/install/limits.md). The history shows that
- * lease only some time after its beginning, and a cut may keep the line back. So the lease also counts from its cause
- * on.
+ * A daemon restart or a disarm gives the owner one extended lease (docs/reference/guarantees.md). The history shows
+ * that lease only some time after its beginning, and a cut may keep the line back. So the lease also counts from its
+ * cause on.
  */
 function longLeases({ log, journal, timeouts, toAt }: Recording, node: number): readonly Period[] {
   const news = log.filter((entry) => !isReplayed(entry));
@@ -86,7 +86,7 @@ function longLeases({ log, journal, timeouts, toAt }: Recording, node: number): 
   });
 }
 
-/** "A disk-fenced group may stop gracefully without a majority" (docs/install/limits.md). */
+/** A disk-fenced group may stop gracefully without a majority (docs/reference/guarantees.md). */
 function gracefulStops({ log, groups, toAt }: Recording, node: number): readonly Period[] {
   const own = log.filter((entry) => entry.node === node);
   return groups

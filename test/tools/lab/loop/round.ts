@@ -31,8 +31,7 @@ import { lackOfService, troubles } from './recovery.ts';
 import type { Site, SiteGroup } from './site.ts';
 
 /**
- * Beyond the longest waits of the cluster: 35 s for a restart, and 75 s for a takeover on a silent
- * disk.
+ * Beyond the longest waits of the cluster: 35 s for a restart, and 75 s for a takeover on a silent disk.
  */
 export const RECOVERY_LIMIT_MS = { native: 120_000, kernel: 180_000 };
 /** A process that has just ended may be a zombie for a moment, and an old guardian needs time to go. */
