@@ -1,4 +1,5 @@
-# Publishes a release for a tag such as v1.2.3: the packages, the images and their checksums (see docs/packaging.md).
+# Publishes a release for a tag such as v1.2.3: the packages, npm's tarball, the images, their checksums and an
+# attestation of them all. See "Publish a release" in docs/contributing.md.
 name: release
 
 on:
@@ -7,6 +8,9 @@ on:
 
 permissions:
   contents: write
+  # The attestation needs these two: to get a short-lived certificate, and to store the result with the repository.
+  id-token: write
+  attestations: write
 
 jobs:
   release:
@@ -49,6 +53,12 @@ jobs:
           mkdir "$RUNNER_TEMP/release"
           cp dist/{,arm64/}*.{deb,rpm} dist/changelog.md "$RUNNER_TEMP/release"
           sort -u -k 2 dist/{,arm64/}SHA256SUMS > "$RUNNER_TEMP/release/SHA256SUMS"
+      # `npm pack` builds the bundle for its tarball, so it comes after the packages have left `dist`.
+      - name: Pack the tarball
+        run: |
+          npm pack --pack-destination "$RUNNER_TEMP/release"
+          cd "$RUNNER_TEMP/release"
+          sha256sum "holdfast-${GITHUB_REF_NAME#v}.tgz" >> SHA256SUMS
       - name: Build the images
         run: |
           version=${GITHUB_REF_NAME#v}
@@ -60,14 +70,26 @@ jobs:
             docker save "$image:$version" | gzip > "$archive"
             sha256sum "$archive" >> SHA256SUMS
           done
-      - name: Publish
-        env:
-          GH_TOKEN: ${{ github.token }}
+      - name: Check the files
         run: |
           cd "$RUNNER_TEMP/release"
           sha256sum --check --strict SHA256SUMS
+      # One attestation covers all files, SHA256SUMS too. If it fails, nothing is published.
+      - name: Attest
+        id: attest
+        uses: actions/attest@v4
+        with:
+          subject-path: ${{ runner.temp }}/release/*
+      - name: Publish
+        env:
+          GH_TOKEN: ${{ github.token }}
+          ATTESTATION: ${{ steps.attest.outputs.bundle-path }}
+        run: |
+          cd "$RUNNER_TEMP/release"
+          # With this copy, `gh attestation verify` needs no login.
+          cp "$ATTESTATION" attestation.sigstore.json
           manual=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/docs
           gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag \
             --title "Holdfast ${GITHUB_REF_NAME#v}" \
-            --notes "Read [the changelog]($manual/changelog.md), and [which files you need]($manual/install.md#get-the-packages)." \
+            --notes "Read [the changelog]($manual/changelog.md), and [how to check a download]($manual/install/packages.md#check-a-download)." \
             ./*
