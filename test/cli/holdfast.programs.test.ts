@@ -2,6 +2,7 @@ import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { packageVersion } from '../../config/package/bundle.ts';
 import { HoldfastError } from '../../src/lib/error.ts';
 import { edited, VALID } from '../config/fixture.ts';
 import { INQUORATE } from '../operator/server/fake-daemon.ts';
@@ -235,7 +236,10 @@ describe('a command line that is not understood exits with 2 and asks nothing:',
 
   it('but help and version are no mistakes', async () => {
     expect((await holdfast(['--help'])).code).toBe(0);
-    expect(await holdfast(['--version'])).toMatchObject({ code: 0, stdout: '0.3.0\n' });
+    expect(await holdfast(['--version'])).toMatchObject({
+      code: 0,
+      stdout: `${packageVersion()}\n`,
+    });
   });
 });
 
