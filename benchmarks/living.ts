@@ -9,11 +9,12 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { bundle, packageVersion } from '../config/package/bundle.ts';
+import { writtenTimeouts } from '../src/config/timeouts.ts';
 import { bundledCommand } from '../test/tools/lab/daemon-command.ts';
 import type { FailoverLab } from '../test/tools/lab/failover-lab.ts';
 import { repositoryRoot, until } from '../test/tools/lab/kernel/index.ts';
 import { guestAddress } from '../test/tools/lab/kernel/network.ts';
-import { MESH_PORT, timeoutKeys } from '../test/tools/lab/lab-config.ts';
+import { MESH_PORT } from '../test/tools/lab/lab-config.ts';
 import { openLab } from '../test/tools/lab/open-lab.ts';
 import type { Answer } from './failover/answers.ts';
 import { Campaign } from './failover/campaign.ts';
@@ -43,8 +44,8 @@ const say = (line: string): void => void process.stderr.write(`${line}\n`);
 function stepsOf(all: FailoverLab): readonly Step[] {
   const longer = { detectionMs: 2 * timeouts.detectionMs, leaseMs: 2 * timeouts.leaseMs };
   return [
-    ['longer timeouts', () => apply(all, { timeouts: timeoutKeys(longer) })],
-    ['the first timeouts again', () => apply(all, { timeouts: timeoutKeys(timeouts) })],
+    ['longer timeouts', () => apply(all, { timeouts: writtenTimeouts(longer) })],
+    ['the first timeouts again', () => apply(all, { timeouts: writtenTimeouts(timeouts) })],
     ...NODES.map((id): Step => [`upgrade of node${id}`, () => upgrade(all, id)]),
     ...NODES.map((id): Step => [`new address of node${id}`, () => readdress(all, id)]),
     [

@@ -1,11 +1,11 @@
 /** The options `--detection` and `--lease`. Without them, a benchmark has the timeouts of a physical machine. */
 import { DEFAULT_TIMEOUTS, objectionTo, type Timeouts } from '../src/cluster/timing.ts';
+import { writtenTimeouts } from '../src/config/timeouts.ts';
 import { readDuration } from '../src/lib/duration.ts';
 import { LabError } from '../test/tools/lab/kernel/index.ts';
-import { timeoutKeys } from '../test/tools/lab/lab-config.ts';
 
 export function timeoutOptions(defaults: Timeouts = DEFAULT_TIMEOUTS) {
-  const { detection, lease } = timeoutKeys(defaults);
+  const { detection, lease } = writtenTimeouts(defaults);
   return {
     detection: { type: 'string', default: detection },
     lease: { type: 'string', default: lease },

@@ -5,14 +5,9 @@ ARG BASE=node:26-bookworm-slim
 
 FROM ${BASE} AS build
 WORKDIR /source
-# What the program needs, and of the tools only the bundler.
 COPY package.json package-lock.json .npmrc ./
-RUN npm ci --omit=dev --no-audit --no-fund --ignore-scripts --loglevel=error \
-  && npm install --prefix /tools --no-audit --no-fund --ignore-scripts --loglevel=error \
-       "esbuild@$(node -p "require('./package.json').devDependencies.esbuild")" \
-  && cp -r /tools/node_modules/. node_modules/
+RUN npm ci --ignore-scripts --loglevel=error
 COPY src src
-COPY test/fencing/emulated test/fencing/emulated
 COPY config/package config/package
 RUN node config/package/main.ts build /opt/holdfast
 

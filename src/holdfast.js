@@ -3,7 +3,7 @@
  * The command `holdfast`. It is JavaScript, so that any Node can read it. On a Node that is too old, it restarts with
  * the project's own Node (the npm package `node`). For `holdfast run`, it restarts with the daemon's V8 options.
  *
- * Node refuses to run TypeScript below node_modules, so an installed package must be bundled. The bundler
+ * Node refuses to run TypeScript below node_modules, so there this file only starts its bundled copy. The bundler
  * (`config/package/bundle.ts`) defines `HOLDFAST_BUNDLED_VERSION`.
  */
 import { existsSync, realpathSync, statSync } from 'node:fs';
@@ -55,10 +55,14 @@ const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
 const isNodeFit = major > LEAST_MAJOR || (major === LEAST_MAJOR && minor >= LEAST_MINOR);
 
 if (!bundled && import.meta.url.includes('/node_modules/')) {
-  fail(
-    'holdfast is installed below node_modules without being bundled, and Node does not run TypeScript there',
-    'install a bundled package, or run it from a checkout: git clone, npm install, node src/holdfast.js',
-  );
+  const program = new URL('../dist/npm/holdfast.js', import.meta.url);
+  if (existsSync(program)) await import(program.href);
+  else {
+    fail(
+      'holdfast is installed without its bundle, because the script `prepare` did not run',
+      'install it again with npm and without --ignore-scripts, or install the tarball of a release',
+    );
+  }
 } else if (isNodeFit && needsOptions) {
   if (cpuShare() < LEAST_CPU_SHARE) await hurry();
   await restartWith(process.execPath, ...process.execArgv, ...DAEMON_OPTIONS);
@@ -81,7 +85,9 @@ if (!bundled && import.meta.url.includes('/node_modules/')) {
   else {
     fail(
       `holdfast needs Node ${LEAST_MAJOR}.${LEAST_MINOR} or newer; this is ${process.versions.node}`,
-      'run `npm install` beside package.json, which brings the right one, or install a newer Node',
+      bundled
+        ? 'install a newer Node, or the .deb or the .rpm, which bring their own'
+        : 'run `npm install` beside package.json, which brings the right one, or install a newer Node',
     );
   }
 }

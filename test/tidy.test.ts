@@ -35,6 +35,7 @@ const LAYERS: readonly string[] = [
   'operator',
   'dashboard',
   'cli',
+  'demo',
   'start-daemon.ts',
   'main.ts',
   'holdfast.js',
@@ -121,7 +122,8 @@ function purityProblems(source: Source): string[] {
 
 function nativeProblems(source: Source): string[] {
   if (!source.path.startsWith('src/') || source.path.startsWith('src/linux/')) return [];
-  if (source.path === 'src/holdfast.js') return [];
+  // The demo stands outside the nodes, and starts and kills them.
+  if (source.path === 'src/holdfast.js' || source.path.startsWith('src/demo/')) return [];
   const native = /from '(node:child_process|koffi)'|import\('(node:child_process|koffi)'\)/;
   return native.test(source.text)
     ? [`${source.path}: child processes and native calls belong to src/linux`]

@@ -47,7 +47,7 @@ export class EtcdCluster implements Contender {
 
   async start(): Promise<void> {
     await mkdir(this.#directory, { recursive: true });
-    const endpoints = await freeEndpoints(MEMBERS * 2);
+    const endpoints = freeEndpoints(MEMBERS * 2);
     this.#clients = endpoints.slice(0, MEMBERS);
     this.#peers = endpoints.slice(MEMBERS);
     await Promise.all(this.#clients.map((_, i) => this.restart(i)));

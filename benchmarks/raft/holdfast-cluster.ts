@@ -94,7 +94,7 @@ export class HoldfastCluster implements Contender {
   }
 
   async #lay(): Promise<void> {
-    const endpoints = await freeEndpoints(MEMBERS * PORTS_PER_MEMBER);
+    const endpoints = freeEndpoints(MEMBERS * PORTS_PER_MEMBER);
     const endpoint = (member: number, which: number): string =>
       assertDefined(endpoints[member * PORTS_PER_MEMBER + which], 'endpoint');
     this.#doors = Array.from({ length: MEMBERS }, (_, i) => endpoint(i, INTERCONNECTS.length));

@@ -1,23 +1,16 @@
 /**
  * The program as it is installed: `holdfast.js` with its parts (`parts.ts`), `guardian.js` (small, so that
- * it starts at once and outlives the daemon in little memory), `unmounter.js`, `emulated-storage.js` (a disk for the
- * demonstration), and beside them the two native modules, which no bundler can take in.
+ * it starts at once and outlives the daemon in little memory), `unmounter.js`, the programs of the demo,
+ * and beside them the two native modules, which no bundler can take in.
  */
-import {
-  chmodSync,
-  cpSync,
-  mkdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { chmodSync, cpSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
+import { DEMO_PROGRAMS } from '../../src/demo/programs.ts';
 import { PROBLEMS } from '../../src/lib/problems.ts';
-import { INSTALLED, type Native } from './native.ts';
+import { type Addons, INSTALLED } from './native.ts';
 import { type Parts, partsOf } from './parts.ts';
 
 export const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -30,9 +23,13 @@ const SMALL_PROGRAMS = {
   guardian: 'src/lease/guardian/main.ts',
   unmounter: join(root, 'src/linux/disk/unmounter/main.js'),
   witness: join(root, 'src/daemon/witness/io/network/main.ts'),
-  // A test double that the demonstration needs. The daemon does not contain it.
-  'emulated-storage': join(root, 'test/fencing/emulated/main.ts'),
+  // For `docker/compose.yaml`. The daemon does not contain it.
+  'emulated-storage': join(root, 'src/demo/disk/main.ts'),
 } as const;
+
+const DEMO = Object.fromEntries(
+  Object.entries(DEMO_PROGRAMS).map(([name, file]) => [name, `src/demo/${file}`]),
+);
 
 /**
  * Packages written before there were ES modules ask for `require`, also when they are bundled. Most commands need it
@@ -48,14 +45,13 @@ const BANNER = [
 const RUN = /\.(c?js|json|node)$|LICENSE/;
 const NOT_RUN = /\/(vendor|doc|lib|musl_[^/]+)$/;
 
-const DATABASE_BINDING = './native/classic-level.node';
-
 /** The database looks for its native half beside its own sources, which are gone. */
 const databaseBinding: Plugin = {
   name: 'database-binding',
   setup({ onLoad }) {
     onLoad({ filter: /classic-level[\\/]binding\.js$/ }, () => ({
-      contents: `module.exports = require('${DATABASE_BINDING}')`,
+      // Through a variable, because the bundler would take a visible path for a file to bundle.
+      contents: `const load = require; module.exports = load('./native/classic-level-' + process.arch + '.node')`,
     }));
   },
 };
@@ -137,7 +133,8 @@ export type Bundle = {
   readonly source?: string;
   /** Leaves out everything that the network witness does not need. */
   readonly onlyWitness?: boolean;
-  readonly native?: Native;
+  /** One for each architecture on which the bundle shall run. */
+  readonly natives?: readonly Addons[];
   /** Further plugins for esbuild. */
   readonly plugins?: readonly Plugin[];
 };
@@ -149,7 +146,7 @@ export async function bundle({
   source = root,
   plugins = [],
   onlyWitness = false,
-  native = INSTALLED,
+  natives = [INSTALLED],
 }: Bundle): Promise<void> {
   rmSync(outDirectory, { recursive: true, force: true });
   const common: BuildOptions = {
@@ -166,7 +163,7 @@ export async function bundle({
     logLevel: 'warning',
     banner: { js: BANNER },
     define: { HOLDFAST_BUNDLED_VERSION: JSON.stringify(version) },
-    external: [DATABASE_BINDING, 'koffi'],
+    external: ['koffi'],
   };
   const shared = [databaseBinding, lazyBuiltins, ...plugins, smallPromClient];
   const buildWhole = (entryPoints: Record<string, string>) =>
@@ -184,13 +181,13 @@ export async function bundle({
   if (onlyWitness) await buildWhole({ witness: SMALL_PROGRAMS.witness });
   // An earlier release is one file, as it was in its packages. Benchmarks compare with that.
   else if (source !== root) await buildWhole({ holdfast: PROGRAM, ...SMALL_PROGRAMS });
-  else await Promise.all([buildInParts(), buildWhole(SMALL_PROGRAMS)]);
+  else await Promise.all([buildInParts(), buildWhole({ ...SMALL_PROGRAMS, ...DEMO })]);
   // Without it Node reads each file twice: first as what it is not.
   writeFileSync(join(outDirectory, 'package.json'), '{ "type": "module" }\n');
-  copyKoffi(outDirectory, native);
+  for (const native of natives) copyKoffi(outDirectory, native);
   if (onlyWitness) return;
   chmodSync(join(outDirectory, 'holdfast.js'), 0o755);
-  copyDatabase(outDirectory, native);
+  for (const native of natives) copyDatabase(outDirectory, native);
   copyPage(outDirectory);
 }
 
@@ -210,15 +207,14 @@ export function packageVersion(): string {
   return JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).version;
 }
 
-function copyDatabase(outDirectory: string, { architecture: arch }: Native): void {
+function copyDatabase(outDirectory: string, { architecture: arch }: Addons): void {
   const database = dirname(require.resolve('classic-level/package.json', { paths: levelPaths() }));
-  const native = join(outDirectory, 'native');
-  mkdirSync(native);
+  const target = join(outDirectory, 'native', `classic-level-${arch}.node`);
   const file = arch === 'arm64' ? 'classic-level.armv8.node' : 'classic-level.node';
-  cpSync(join(database, 'prebuilds', `linux-${arch}`, file), join(outDirectory, DATABASE_BINDING));
+  cpSync(join(database, 'prebuilds', `linux-${arch}`, file), target);
 }
 
-function copyKoffi(outDirectory: string, { architecture, koffi }: Native): void {
+function copyKoffi(outDirectory: string, { architecture, koffi }: Addons): void {
   const folders = {
     koffi: join(root, 'node_modules/koffi'),
     [`@koromix/koffi-linux-${architecture}`]: koffi,

@@ -60,7 +60,7 @@ export async function layOut(
   zsh: string,
 ): Promise<void> {
   const at = (...parts: readonly string[]): string => join(stage, ...parts);
-  await bundle({ version, native, outDirectory: at(LIBRARY) });
+  await bundle({ version, natives: [native], outDirectory: at(LIBRARY) });
   copyNode(native, at(PROGRAMS), at(DOCUMENTATION));
   write(at(PROGRAMS, 'holdfast'), launcher('holdfast', { cache: COMPILE_CACHE }));
   write(at(PROGRAMS, 'guardian'), launcher('guardian'));
@@ -79,9 +79,12 @@ export async function layOut(
   }
   copy('config/udev/10-holdfast.rules', at('usr/lib/udev/rules.d/10-holdfast.rules'));
   // The pages keep their places, so that their links to each other and to config/ work.
-  for (const page of globSync(['README.md', 'docs/**/*.md', 'docs/images/*', 'src/**/README.md'], {
-    cwd: root,
-  })) {
+  for (const page of globSync(
+    ['README.md', 'SECURITY.md', 'docs/**/*.md', 'docs/images/*', 'src/**/README.md'],
+    {
+      cwd: root,
+    },
+  )) {
     copy(page, at(DOCUMENTATION, page));
   }
   symlinkSync('../../holdfast', at(DOCUMENTATION, 'config'));
@@ -102,7 +105,7 @@ export async function layOutWitness(stage: string, version: string, native: Nati
   const library = join(stage, `${LIBRARY}-witness`);
   const programs = join(stage, `${PROGRAMS}-witness`);
   const documentation = join(stage, `${DOCUMENTATION}-witness`);
-  await bundle({ version, native, outDirectory: library, onlyWitness: true });
+  await bundle({ version, natives: [native], outDirectory: library, onlyWitness: true });
   copyNode(native, programs, documentation);
   write(join(programs, 'witness'), launcher('witness', { options: SMALL_NODE }));
   link(join(stage, 'usr/bin/holdfast-witness'), join(programs, 'witness'));

@@ -32,12 +32,13 @@ export const ARCHITECTURES = {
 };
 type Architecture = keyof typeof ARCHITECTURES;
 
-export type Native = {
-  readonly architecture: Architecture;
+/** What the bundle needs of an architecture. */
+export type Addons = { readonly architecture: Architecture; readonly koffi: string };
+
+export type Native = Addons & {
   readonly node: string;
   /** Null for the installed Node: a second `npm install` deletes its licence. */
   readonly nodeLicence: string | null;
-  readonly koffi: string;
 };
 
 export const INSTALLED: Native = {
@@ -49,17 +50,28 @@ export const INSTALLED: Native = {
 
 /** Unpacks below `directory`, which the caller removes. */
 export function fetchNative(architecture: Architecture, directory: string): Native {
-  const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'));
-  const spec = `node-linux-${architecture}@${packages['node_modules/node'].version}`;
+  const spec = `node-linux-${architecture}@${lockedOf('node').version}`;
   const node = fetchPackage({ spec, integrity: ARCHITECTURES[architecture].integrity }, directory);
-  const koffi = `@koromix/koffi-linux-${architecture}`;
-  const { version, integrity } = packages[`node_modules/${koffi}`];
   return {
-    architecture,
+    ...fetchAddons(architecture, directory),
     node: join(node, 'bin/node'),
     nodeLicence: join(node, 'LICENSE'),
+  };
+}
+
+/** Unpacks below `directory`, which the caller removes. */
+export function fetchAddons(architecture: Architecture, directory: string): Addons {
+  const koffi = `@koromix/koffi-linux-${architecture}`;
+  const { version, integrity } = lockedOf(koffi);
+  return {
+    architecture,
     koffi: fetchPackage({ spec: `${koffi}@${version}`, integrity }, directory),
   };
+}
+
+function lockedOf(name: string): { readonly version: string; readonly integrity: string } {
+  const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'));
+  return packages[`node_modules/${name}`];
 }
 
 type Pinned = { readonly spec: string; readonly integrity: string };

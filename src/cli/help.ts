@@ -21,6 +21,13 @@ exits. An option overrides the environment, and the environment overrides the fi
 
 Environment:
 ${ENVIRONMENT}`,
+  demo: `Starts three real daemons on loopback, with an emulated disk and floating IP. While clients write,
+the owner crashes, the next owner hangs, and the group is moved. The command charts each takeover,
+checks that no acknowledged write is lost, and removes everything. It needs no root, and does not
+touch a real cluster on this machine. The exit status is 1 if a check fails.
+
+  holdfast demo
+  holdfast demo --keep`,
   init: `Writes the key and the configuration file of the first node. Give it one address on each
 interconnect (a network between the nodes). One interconnect is enough. With two, a fault in one
 network causes no failover. The default port is 7400. On a terminal, the command asks for missing

@@ -74,7 +74,7 @@ export function createParser(
   section('Inspect the cluster:', addOverviews, addExplanations, addTools);
   section('Manage failover groups:', addGroupVerbs, addDefinitions, addRecipe);
   section('Maintain nodes:', addModes);
-  section('Set up a cluster:', () => addSetUp(program, act, daemon));
+  section('Set up a cluster:', addDemo, () => addSetUp(program, act, daemon));
   section('More commands (see `holdfast NOUN --help`):', ...nouns());
   section('Get help:', addHelp, addGuesses);
   addLongHelp(program);
@@ -363,6 +363,13 @@ function addModes(program: Command, act: Act): void {
     .option('--no-wait', 'only queue the reboot')
     .addOption(durationOption('--timeout', 'how long to wait', '30min'))
     .action(act(() => import('./groups/reboot.ts'), 'reboot'));
+}
+
+function addDemo(program: Command, act: Act): void {
+  command(program, 'demo', 'watch three nodes fail over on this machine')
+    .option('--keep', 'then leave the cluster running, with its dashboard, until Ctrl-C')
+    .option('--patient', 'use long timeouts, for a very busy machine')
+    .action(act(() => import('./demo.ts'), 'demo'));
 }
 
 function addSetUp(program: Command, act: Act, daemon: LoadDaemon): void {

@@ -399,7 +399,7 @@ describe('the launcher', () => {
     );
     const { code, stderr } = await start(['status'], {}, installed).ended;
     expect(code).toBe(69);
-    expect(stderr).toContain('without being bundled');
+    expect(stderr).toContain('without its bundle');
   });
 
   it('goes on with the Node of the project where an older one runs it', async () => {

@@ -47,7 +47,7 @@ it('a daemon gives an invitation as soon as it has a socket', {
   const directory = scratch('holdfast-early-');
   const socket = join(directory, 'socket');
   const environment = { HOLDFAST_SOCKET: socket, HOLDFAST_SELF_FENCE: 'exit' };
-  const [address] = await freeEndpoints(1);
+  const [address] = freeEndpoints(1);
   const init = `init --cluster early-${process.pid} --node n1 --address lan=${address}`;
   await holdfast([...init.split(' '), '--data-directory', directory], environment);
   const argv = [LAUNCHER, 'run', '--config', join(directory, 'holdfast.yaml')];

@@ -185,7 +185,7 @@ describe('completion', () => {
 });
 
 describe('init', async () => {
-  const [first, other] = await freeEndpoints(2);
+  const [first, other] = freeEndpoints(2);
   const words = (...more: string[]): string[] => [
     'init',
     '--cluster',

@@ -6,6 +6,9 @@ import { faultOfDiskUse, nameChooser } from '../../src/cluster/disk-names.ts';
 import { isTooNew, WWID_LEVEL } from '../../src/cluster/level.ts';
 import type { ClusterState } from '../../src/cluster/state.ts';
 import type { Runtime } from '../../src/daemon/runtime.ts';
+import { DEFAULT_TARGET } from '../../src/demo/disk/commands.ts';
+import { EmulatedTarget } from '../../src/demo/disk/target.ts';
+import { execute } from '../../src/demo/disk/verbs.ts';
 import { ExpectedDisk } from '../../src/fencing/devices/expected-disk.ts';
 import { RealDisk } from '../../src/fencing/devices/real-disk.ts';
 import { listDisks } from '../../src/linux/disk/known-disks.ts';
@@ -15,9 +18,6 @@ import {
   type OperatorViewOptions,
 } from '../../src/operator/operator-view.ts';
 import { createDiskAgent } from '../../src/resources/storage/disk/agent.ts';
-import { DEFAULT_TARGET } from '../fencing/emulated/commands.ts';
-import { EmulatedTarget } from '../fencing/emulated/target.ts';
-import { execute } from '../fencing/emulated/verbs.ts';
 import { GLOBAL, LOCAL, sysBlock, TGT } from '../linux/disk/pages.ts';
 import { contextOf } from '../resources/support/definitions.ts';
 import { applyAll, assign, founded, resource } from './a-cluster.ts';

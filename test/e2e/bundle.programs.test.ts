@@ -8,9 +8,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { bundle } from '../../config/package/bundle.ts';
 import { EXIT } from '../../src/cli/exit-codes.ts';
-import { type EmbeddedCluster, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
-import { NODES } from '../tools/demo/embedded-config.ts';
-import { marked } from '../tools/demo/processes.ts';
+import { NODES } from '../../src/demo/cluster/embedded-config.ts';
+import { PATIENCE_MS } from '../../src/demo/cluster/local-cluster.ts';
+import { marked } from '../../src/demo/cluster/processes.ts';
+import type { EmbeddedCluster } from '../tools/demo/embedded-cluster.ts';
 import { suiteScratch } from '../tools/scratch.ts';
 import { calmOf } from './support/calm.ts';
 import { guardianOf } from './support/parts.ts';
@@ -75,6 +76,12 @@ test('its unmounter runs', () => {
 test('nothing of the checkout is in it', () => {
   const names = readdirSync(installed).filter((name) => !isPart(name));
   expect(names.toSorted()).toEqual([
+    'demo-client.js',
+    'demo-control.js',
+    'demo-san.js',
+    'demo-server.js',
+    'demo-sweeper.js',
+    'demo.js',
     'emulated-storage.js',
     'guardian.js',
     'holdfast.js',
@@ -112,7 +119,7 @@ test('three of them are a cluster that serves, and goes on without the owner', a
   for (const node of NODES) expect(cluster.logOf(node)).not.toContain('NATIVE_CALLS_UNAVAILABLE');
   // Nothing but the bundle runs for the nodes; the application and the emulated storage are the test's.
   const programs = marked(cluster.directory).flatMap(({ argv }) => argv.slice(1));
-  expect(programs.filter((word) => word.includes('/src/'))).toEqual([]);
+  expect(programs.filter((word) => /\/src\/(?!demo\/)/.test(word))).toEqual([]);
 
   // An upgrade removes the parts. The next owner still has the code that it has not used yet.
   for (const path of parts()) rmSync(path);

@@ -10,10 +10,10 @@ import { parse } from 'yaml';
 import { EXIT } from '../../src/cli/exit-codes.ts';
 import { isMap, listAt } from '../../src/config/shape.ts';
 import type { Shown } from '../../src/config/shown.ts';
+import { GROUP, NODES, PATIENT_TIMEOUTS } from '../../src/demo/cluster/embedded-config.ts';
 import type { ApplyAnswer } from '../../src/operator/api/operator.ts';
 import { ask } from '../operator/server/unix-client.ts';
 import { type EmbeddedCluster, HOLDFAST } from '../tools/demo/embedded-cluster.ts';
-import { GROUP, NODES, PATIENT_TIMEOUTS } from '../tools/demo/embedded-config.ts';
 import { calmOf } from './support/calm.ts';
 import { dataFrom, holdfast, LIMIT_MS, on, workspace } from './support/workspace.ts';
 

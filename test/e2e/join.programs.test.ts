@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { EXIT } from '../../src/cli/exit-codes.ts';
 import { VIRTUAL_MACHINE_TIMEOUTS } from '../../src/cluster/timing.ts';
+import { GROUP, INTERCONNECTS, NODES } from '../../src/demo/cluster/embedded-config.ts';
 import { isProblemCode } from '../../src/lib/error.ts';
 import { PROBLEMS } from '../../src/lib/problems.ts';
 import { seededRandom } from '../../src/lib/random.ts';
@@ -21,7 +22,6 @@ import { encodeHello } from '../../src/mesh/wire/hello.ts';
 import { bearerOf, readToken } from '../../src/mesh/wire/join-token.ts';
 import type { InvitationStatus, InviteAnswer } from '../../src/operator/api/operator.ts';
 import type { EmbeddedCluster } from '../tools/demo/embedded-cluster.ts';
-import { GROUP, INTERCONNECTS, NODES } from '../tools/demo/embedded-config.ts';
 import {
   dataFrom,
   type Ended,

@@ -7,6 +7,9 @@ import { spawn } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { EXIT } from '../../src/cli/exit-codes.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
+import { BRISK_TIMEOUTS, GROUP, NODES } from '../../src/demo/cluster/embedded-config.ts';
+import { PATIENCE_MS } from '../../src/demo/cluster/local-cluster.ts';
+import type { Load } from '../../src/demo/ledger/load.ts';
 import type {
   Answer,
   ClusterStatus,
@@ -15,9 +18,7 @@ import type {
 } from '../../src/operator/api/operator.ts';
 import { isAlive, isFrozen } from '../linux/support/alive.ts';
 import { ask } from '../operator/server/unix-client.ts';
-import { type EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
-import { BRISK_TIMEOUTS, GROUP, NODES } from '../tools/demo/embedded-config.ts';
-import type { Load } from '../tools/lab/clients.ts';
+import { type EmbeddedCluster, HOLDFAST } from '../tools/demo/embedded-cluster.ts';
 import { until } from '../tools/lab/kernel/index.ts';
 import { calmOf } from './support/calm.ts';
 import { extendedUnguarded, type Sample, sample } from './support/guarded.ts';

@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
+import { NODES } from '../../src/demo/cluster/embedded-config.ts';
 import type { InviteAnswer } from '../../src/operator/api/operator.ts';
 import type { EmbeddedCluster } from '../tools/demo/embedded-cluster.ts';
-import { NODES } from '../tools/demo/embedded-config.ts';
 import { dataFrom, joinWith, LIMIT_MS, on, workspace } from './support/workspace.ts';
 
 vi.setConfig({ testTimeout: LIMIT_MS * 2, hookTimeout: LIMIT_MS });

@@ -6,15 +6,16 @@
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { EXIT } from '../../src/cli/exit-codes.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
+import { NODES, PATIENT_TIMEOUTS } from '../../src/demo/cluster/embedded-config.ts';
+import { PATIENCE_MS } from '../../src/demo/cluster/local-cluster.ts';
+import type { Load } from '../../src/demo/ledger/load.ts';
 import type {
   Answer,
   AnswerOf,
   ClusterStatus,
   MemberStatus,
 } from '../../src/operator/api/operator.ts';
-import { type EmbeddedCluster, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
-import { NODES, PATIENT_TIMEOUTS } from '../tools/demo/embedded-config.ts';
-import type { Load } from '../tools/lab/clients.ts';
+import type { EmbeddedCluster } from '../tools/demo/embedded-cluster.ts';
 import { until } from '../tools/lab/kernel/index.ts';
 import { calmOf } from './support/calm.ts';
 import { type Ended, holdfast, LIMIT_MS, problemIn, workspace } from './support/workspace.ts';

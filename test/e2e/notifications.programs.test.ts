@@ -2,10 +2,10 @@
 import { appendFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Findings } from '../../src/cli/doctor/finding.ts';
+import { GROUP, NODES } from '../../src/demo/cluster/embedded-config.ts';
+import { PATIENCE_MS } from '../../src/demo/cluster/local-cluster.ts';
 import { aChat } from '../operator/server/a-chat.ts';
 import { ask } from '../operator/server/unix-client.ts';
-import { PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
-import { GROUP, NODES } from '../tools/demo/embedded-config.ts';
 import { LIMIT_MS, on, workspace } from './support/workspace.ts';
 
 const SECRET = '/hooks/hunter2';

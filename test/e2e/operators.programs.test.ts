@@ -14,13 +14,14 @@ import { parse, stringify } from 'yaml';
 import { EXIT } from '../../src/cli/exit-codes.ts';
 import type { GroupDefinition } from '../../src/cluster/definition.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
+import { GROUP, NODES } from '../../src/demo/cluster/embedded-config.ts';
+import { PATIENCE_MS } from '../../src/demo/cluster/local-cluster.ts';
 import type { GroupStatus } from '../../src/operator/api/operator.ts';
 import { SCHEMAS } from '../../src/operator/api/schemas.ts';
 import { ROUTES } from '../../src/operator/server/routes.ts';
 import { dataSchema } from '../operator/server/data-schema.ts';
 import { ask } from '../operator/server/unix-client.ts';
-import { type EmbeddedCluster, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
-import { GROUP, NODES } from '../tools/demo/embedded-config.ts';
+import type { EmbeddedCluster } from '../tools/demo/embedded-cluster.ts';
 import { until } from '../tools/lab/kernel/index.ts';
 import { calmOf } from './support/calm.ts';
 import {

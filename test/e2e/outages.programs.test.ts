@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { stringify } from 'yaml';
 import { EXIT } from '../../src/cli/exit-codes.ts';
+import { NODES, PATIENT_TIMEOUTS } from '../../src/demo/cluster/embedded-config.ts';
+import { MARK } from '../../src/demo/cluster/processes.ts';
 import { assertDefined } from '../../src/lib/assert.ts';
 import { durationText } from '../../src/lib/duration.ts';
 import type { Outage, OutageReport, Timeline } from '../../src/operator/api/operator.ts';
 import { ask } from '../operator/server/unix-client.ts';
 import type { EmbeddedCluster } from '../tools/demo/embedded-cluster.ts';
-import { NODES, PATIENT_TIMEOUTS } from '../tools/demo/embedded-config.ts';
 import { freeEndpoints } from '../tools/demo/loopback.ts';
-import { MARK } from '../tools/demo/processes.ts';
 import { until } from '../tools/until.ts';
 import { calmOf } from './support/calm.ts';
 import { dataFrom, holdfast, LIMIT_MS, on, workspace } from './support/workspace.ts';
@@ -70,7 +70,7 @@ beforeAll(async () => {
   cluster = await workspace({ timeouts: PATIENT_TIMEOUTS, growing: true });
   await cluster.start();
   await calmOf(cluster);
-  const endpoints = await freeEndpoints(3);
+  const endpoints = freeEndpoints(3);
   const resources = Object.entries(START_MS).map(([name, startMs], at, all) => {
     const commandOn = (node: string) => [
       process.execPath,

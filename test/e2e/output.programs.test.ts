@@ -11,9 +11,10 @@ import {
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { stringify } from 'yaml';
-import { type EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
-import { NODES, PATIENT_TIMEOUTS } from '../tools/demo/embedded-config.ts';
-import { MARK } from '../tools/demo/processes.ts';
+import { NODES, PATIENT_TIMEOUTS } from '../../src/demo/cluster/embedded-config.ts';
+import { PATIENCE_MS } from '../../src/demo/cluster/local-cluster.ts';
+import { MARK } from '../../src/demo/cluster/processes.ts';
+import { type EmbeddedCluster, HOLDFAST } from '../tools/demo/embedded-cluster.ts';
 import { until } from '../tools/until.ts';
 import { endOf, LIMIT_MS, on, workspace } from './support/workspace.ts';
 

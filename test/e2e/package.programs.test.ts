@@ -5,6 +5,7 @@
  */
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
 import {
+  chmodSync,
   existsSync,
   globSync,
   mkdirSync,
@@ -20,13 +21,15 @@ import { packageVersion, root as repository } from '../../config/package/bundle.
 import { buildDeb } from '../../config/package/deb.ts';
 import { INSTALLED } from '../../config/package/native.ts';
 import { LONG_HELP } from '../../src/cli/help.ts';
+import { PATIENCE_MS } from '../../src/demo/cluster/local-cluster.ts';
 import { requireKernel } from '../linux/support/kernel.ts';
 import { NotifySocket } from '../linux/support/notify-socket.ts';
-import { type EmbeddedCluster, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
+import type { EmbeddedCluster } from '../tools/demo/embedded-cluster.ts';
 import { until } from '../tools/lab/kernel/index.ts';
 import { SYSTEMD } from '../tools/sandbox/needs.ts';
 import { provide } from '../tools/sandbox/packages.ts';
 import { suiteScratch } from '../tools/scratch.ts';
+import { expectDemoOf } from './support/installed-demo.ts';
 import { PackageMachine } from './support/package-machine.ts';
 import { endOf, workspace } from './support/workspace.ts';
 
@@ -113,6 +116,11 @@ test('it installs, says its version, and is as it was packed', () => {
   expect(dpkg('--verify', 'holdfast')).toContain('usr/lib/holdfast/guardian.js');
   dpkg('--install', deb);
   expect(dpkg('--verify', 'holdfast')).toBe('');
+});
+
+test('it runs the demo', async () => {
+  chmodSync(place, 0o755);
+  await expectDemoOf(at('usr/bin/holdfast'));
 });
 
 test('the paths that the previous release uses during an upgrade still lead to the programs', () => {

@@ -11,6 +11,7 @@ import { packageVersion } from '../../config/package/bundle.ts';
 import { buildDeb, buildWitnessDeb } from '../../config/package/deb.ts';
 import { buildRpm, buildWitnessRpm } from '../../config/package/rpm.ts';
 import { requireKernel } from '../linux/support/kernel.ts';
+import { expectGoodReport } from '../tools/demo/check-demo.ts';
 import { provide } from '../tools/sandbox/packages.ts';
 import { PackageMachine } from './support/package-machine.ts';
 
@@ -56,6 +57,13 @@ describe('the packages', () => {
     machine.run('rpm --nodeps --install /holdfast.rpm && rpm --nodeps --verify holdfast');
     expect(machine.service()).toBe('start\nenabled\nactive');
     expect(machine.run('holdfast status 2>&1; echo $?')).toMatch(/holdfast init.*\n3$/s);
+  });
+
+  test("the .rpm's program runs the demo without root", () => {
+    const asNobody = 'setpriv --reuid=65534 --regid=65534 --clear-groups';
+    expectGoodReport(
+      machine.run(`ip link set lo up && ${asNobody} holdfast demo --json --patient`),
+    );
   });
 
   test('rpm upgrades: the service restarts once, and stays enabled', async () => {

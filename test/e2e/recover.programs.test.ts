@@ -11,12 +11,12 @@ import { EPOCH_MARGIN } from '../../src/cli/setup/epoch-jump.ts';
 import { uniqueNameOf } from '../../src/cluster/identity.ts';
 import type { HistoryEntry } from '../../src/cluster/state.ts';
 import { survey } from '../../src/daemon/raft/io/recovery.ts';
+import { GROUP, NODES } from '../../src/demo/cluster/embedded-config.ts';
 import { parseEmulated } from '../../src/fencing/devices/emulated/address.ts';
 import { EmulatedDevice } from '../../src/fencing/devices/emulated/client.ts';
 import { clusterTag, packKey } from '../../src/fencing/protocol/key.ts';
 import type { InviteAnswer } from '../../src/operator/api/operator.ts';
 import type { EmbeddedCluster } from '../tools/demo/embedded-cluster.ts';
-import { GROUP, NODES } from '../tools/demo/embedded-config.ts';
 import {
   dataFrom,
   holdfast,

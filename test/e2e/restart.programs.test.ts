@@ -2,10 +2,11 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { EXIT } from '../../src/cli/exit-codes.ts';
-import { type EmbeddedCluster, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
-import { NODES, PATIENT_TIMEOUTS } from '../tools/demo/embedded-config.ts';
-import { marked, signalAll } from '../tools/demo/processes.ts';
-import type { Load } from '../tools/lab/clients.ts';
+import { NODES, PATIENT_TIMEOUTS } from '../../src/demo/cluster/embedded-config.ts';
+import { PATIENCE_MS } from '../../src/demo/cluster/local-cluster.ts';
+import { marked, signalAll } from '../../src/demo/cluster/processes.ts';
+import type { Load } from '../../src/demo/ledger/load.ts';
+import type { EmbeddedCluster } from '../tools/demo/embedded-cluster.ts';
 import { until } from '../tools/lab/kernel/index.ts';
 import { calmOf } from './support/calm.ts';
 import { endOf, holdfast, LIMIT_MS, workspace } from './support/workspace.ts';

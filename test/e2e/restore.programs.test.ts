@@ -8,11 +8,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { EPOCH_MARGIN } from '../../src/cli/setup/epoch-jump.ts';
+import { GROUP, NODES } from '../../src/demo/cluster/embedded-config.ts';
 import { parseEmulated } from '../../src/fencing/devices/emulated/address.ts';
 import { EmulatedDevice } from '../../src/fencing/devices/emulated/client.ts';
 import { type KeyParts, unpackKey } from '../../src/fencing/protocol/key.ts';
 import { EmbeddedCluster, HOLDFAST } from '../tools/demo/embedded-cluster.ts';
-import { GROUP, NODES } from '../tools/demo/embedded-config.ts';
 import { dataFrom, holdfast, LIMIT_MS, on, problemIn } from './support/workspace.ts';
 
 vi.setConfig({ testTimeout: LIMIT_MS * 2, hookTimeout: LIMIT_MS });

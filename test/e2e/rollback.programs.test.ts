@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { WatermarkFile } from '../../src/daemon/raft/io/watermark-file.ts';
-import { EmbeddedCluster, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
+import { PATIENCE_MS } from '../../src/demo/cluster/local-cluster.ts';
+import { EmbeddedCluster } from '../tools/demo/embedded-cluster.ts';
 import { until } from '../tools/lab/kernel/index.ts';
 
 test('a member that was put back ends, stays down, and is told the way back', async () => {

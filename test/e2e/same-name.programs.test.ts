@@ -3,13 +3,14 @@
  * Somebody applies production's group to staging. Both clusters have had an epoch 1, so only the identity or the record
  * of keys tells their keys apart.
  */
+
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { stringify } from 'yaml';
 import { EPOCH_MARGIN } from '../../src/cli/setup/epoch-jump.ts';
+import { GROUP, IDENTITY } from '../../src/demo/cluster/embedded-config.ts';
 import { type EmbeddedCluster, HOLDFAST } from '../tools/demo/embedded-cluster.ts';
-import { GROUP } from '../tools/demo/embedded-config.ts';
 import { layPrevious } from './support/releases.ts';
 import { endOf, holdfast, LIMIT_MS, on, workspace } from './support/workspace.ts';
 
@@ -44,9 +45,9 @@ async function run(place: EmbeddedCluster, node: string, ...argv: readonly strin
   expect(status, stdout + stderr).toBe(0);
 }
 
-function applyArgv({ directory, config }: EmbeddedCluster, name: string): readonly string[] {
+function applyArgv({ directory }: EmbeddedCluster, name: string): readonly string[] {
   const device = `emulated:${join(directory, 'disk.sock')}#0`;
-  const disk = { name: 'disk', type: 'disk', identity: config.identity, device };
+  const disk = { name: 'disk', type: 'disk', identity: IDENTITY, device };
   const file = join(directory, 'groups.yaml');
   writeFileSync(file, stringify({ groups: [{ name, resources: name === GROUP ? [disk] : [] }] }));
   return ['apply', '-f', file];

@@ -6,9 +6,10 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { PATIENCE_MS } from '../../src/demo/cluster/local-cluster.ts';
+import { marked } from '../../src/demo/cluster/processes.ts';
 import { NotifySocket } from '../linux/support/notify-socket.ts';
-import { type EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
-import { marked } from '../tools/demo/processes.ts';
+import { type EmbeddedCluster, HOLDFAST } from '../tools/demo/embedded-cluster.ts';
 import { until } from '../tools/lab/kernel/index.ts';
 import { endOf, LIMIT_MS, workspace } from './support/workspace.ts';
 

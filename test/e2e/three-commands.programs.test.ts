@@ -9,11 +9,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { EXIT } from '../../src/cli/exit-codes.ts';
+import { PATIENCE_MS } from '../../src/demo/cluster/local-cluster.ts';
+import { MARK, marked, signalAll } from '../../src/demo/cluster/processes.ts';
 import type { ClusterStatus } from '../../src/operator/api/operator.ts';
 import { ask } from '../operator/server/unix-client.ts';
-import { PATIENCE_MS } from '../tools/demo/embedded-cluster.ts';
 import { freeEndpoints } from '../tools/demo/loopback.ts';
-import { MARK, marked, signalAll } from '../tools/demo/processes.ts';
 import { until } from '../tools/lab/kernel/index.ts';
 import { installCommands } from './support/installed.ts';
 import { type Ended, LIMIT_MS, problemIn } from './support/workspace.ts';
@@ -28,7 +28,7 @@ const bin = join(directory, 'bin');
 let endpoints: readonly string[] = [];
 
 beforeAll(async () => {
-  endpoints = await freeEndpoints(2 * NODES.length);
+  endpoints = freeEndpoints(2 * NODES.length);
   installCommands(bin);
   for (const node of NODES) mkdirSync(join(directory, node), { mode: 0o700 });
 });

@@ -3,14 +3,14 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, it } from 'vitest';
+import { DEFAULT_TARGET } from '../../src/demo/disk/commands.ts';
+import { EmulatedDisk } from '../../src/demo/disk/disk.ts';
+import { DiskServer } from '../../src/demo/disk/server.ts';
 import { toSocket } from '../../src/fencing/devices/emulated/address.ts';
 import { EmulatedDevice } from '../../src/fencing/devices/emulated/client.ts';
 import { monotonicClock } from '../../src/linux/clock.ts';
 import { blank, FENCE_DEVICE_CONTRACT, type FenceLab } from '../tools/contract/fence-device.ts';
 import { suiteScratch } from '../tools/scratch.ts';
-import { DEFAULT_TARGET } from './emulated/commands.ts';
-import { EmulatedDisk } from './emulated/disk.ts';
-import { DiskServer } from './emulated/server.ts';
 import { Pausable } from './pausable.ts';
 
 /** Relays the connections to the server, so that they can pause and break. */

@@ -2,15 +2,15 @@
  * The conversation with a disk: deadlines, one at a time, what a device throws, APTPL read back.
  */
 import { describe, expect, it } from 'vitest';
+import { DEFAULT_TARGET } from '../../src/demo/disk/commands.ts';
+import { EmulatedTarget } from '../../src/demo/disk/target.ts';
+import { execute } from '../../src/demo/disk/verbs.ts';
 import { Fence, type TakeOver } from '../../src/fencing/fence.ts';
 import { type FenceDevice, type PrReply, pastAttentions } from '../../src/fencing/fence-device.ts';
 import { packKey } from '../../src/fencing/protocol/key.ts';
 import { HoldfastError } from '../../src/lib/error.ts';
 import { monotonicClock } from '../../src/linux/clock.ts';
 import { KeyedMutex } from '../../src/linux/keyed-mutex.ts';
-import { DEFAULT_TARGET } from './emulated/commands.ts';
-import { EmulatedTarget } from './emulated/target.ts';
-import { execute } from './emulated/verbs.ts';
 
 const key = (node: number, epoch: number) => packKey({ tag: 7, node, epoch });
 

@@ -9,7 +9,7 @@ type Source = { readonly path: string; readonly text: string };
 
 /** These run in other processes. */
 const OTHER_PROGRAMS =
-  /^src\/(.*\.js$|(cli|dashboard)\/|operator\/api\/client\.ts|fencing\/verify\/|.*\/network\/(main|records)\.ts)/;
+  /^src\/(.*\.js$|(cli|dashboard|demo)\/|operator\/api\/client\.ts|fencing\/verify\/|.*\/network\/(main|records)\.ts)/;
 
 /** For each reason: the files, and how many of their calls need it. */
 export const EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, number>>>> = {

@@ -129,6 +129,18 @@ export const PATH_EXCEPTIONS: Readonly<Record<string, Readonly<Record<string, nu
   'It reads only /proc, and pins each other path with O_PATH itself.': {
     'linux/disk/unmounter/main.js': 6,
   },
+  "The path is in the demo's own temporary directory, which only its user can enter.": {
+    'demo/cluster/embedded-config.ts': 2,
+    'demo/cluster/leftovers.ts': 4,
+    'demo/cluster/local-cluster.ts': 3,
+    'demo/cluster/segment.ts': 2,
+    'demo/playground/playground.ts': 2,
+    'demo/playground/shell.ts': 2,
+  },
+  'Only tests and the example for Docker name this file, by an option.': {
+    'demo/disk/server.ts': 3,
+    'demo/ledger/load-generator.ts': 1,
+  },
   'The operator names this input, and it is only read.': {
     'linux/input.ts': 1,
   },

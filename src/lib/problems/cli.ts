@@ -70,6 +70,11 @@ export const CLI = {
     cause: 'the data directory is converted already, or holds no log of a release before 0.1.0',
     remedy: 'nothing was changed; if it is the right data directory, start the daemon',
   },
+  DEMO_FAILED: {
+    cause: 'a process of `holdfast demo` cannot start',
+    remedy:
+      'correct what the message names; the variable TMPDIR chooses another directory for the files of the demo',
+  },
   RECOVER_NO_DATA: {
     cause: 'the data directory holds no log of this node, so there is nothing to recover from',
     remedy: 'name the data directory of a member that survived',

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { DEFAULT_TARGET } from '../../../src/demo/disk/commands.ts';
+import { DiskServer } from '../../../src/demo/disk/server.ts';
 import { clusterTag, packKey, unpackKey } from '../../../src/fencing/protocol/key.ts';
 import { monotonicClock } from '../../../src/linux/clock.ts';
 import { createOperatorServer, type OperatorServer } from '../../../src/operator/server/server.ts';
-import { DEFAULT_TARGET } from '../../fencing/emulated/commands.ts';
-import { DiskServer } from '../../fencing/emulated/server.ts';
 import { FakeDaemon, QUORATE, SHARED } from '../../operator/server/fake-daemon.ts';
 import { scratch } from '../../tools/scratch.ts';
 import { holdfast } from '../holdfast.ts';

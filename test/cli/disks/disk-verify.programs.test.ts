@@ -1,11 +1,11 @@
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { DEFAULT_TARGET } from '../../../src/demo/disk/commands.ts';
+import { DiskServer } from '../../../src/demo/disk/server.ts';
 import { RemoteInitiator } from '../../../src/fencing/verify/initiators/remote.ts';
 import { verificationKeys } from '../../../src/fencing/verify/keys.ts';
 import { monotonicClock } from '../../../src/linux/clock.ts';
-import { DEFAULT_TARGET } from '../../fencing/emulated/commands.ts';
-import { DiskServer } from '../../fencing/emulated/server.ts';
 import { scratch } from '../../tools/scratch.ts';
 import { holdfast, LAUNCHER } from '../holdfast.ts';
 

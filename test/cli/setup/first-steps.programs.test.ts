@@ -17,7 +17,7 @@ import { LAUNCHER } from '../holdfast.ts';
 const directory = suiteScratch('holdfast-first-');
 
 it('init in a virtual machine asks again after each wrong answer', async () => {
-  const [first, other] = await freeEndpoints(2);
+  const [first, other] = freeEndpoints(2);
   const answers = ['my shop', 'shop', 'n1', '10.1.0', '203.0.113.9', first, first, other];
   writeFileSync(join(directory, 'systemd-detect-virt'), '#!/bin/sh\necho kvm\n', { mode: 0o755 });
   const env = { PATH: `${directory}:${process.env['PATH']}`, TERM: 'dumb', NO_COLOR: '1' };
@@ -44,7 +44,7 @@ it('init in a virtual machine asks again after each wrong answer', async () => {
 });
 
 it('init takes a single address', async () => {
-  const [only] = await freeEndpoints(1);
+  const [only] = freeEndpoints(1);
   const own = join(directory, 'one-network');
   const argv = ['init', '--cluster', 'shop', '--node', 'n1', '--address', `lan=${only}`];
   execFileSync(process.execPath, [LAUNCHER, ...argv, '--data-directory', own]);

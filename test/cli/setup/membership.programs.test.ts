@@ -93,7 +93,7 @@ describe('joining', () => {
 
   beforeEach(async () => {
     environment = {};
-    const [first = '', ...others] = await freeEndpoints(3);
+    const [first = '', ...others] = freeEndpoints(3);
     member = first;
     own = ['lan-a', 'lan-b'].flatMap((over, i) => ['--address', `${over}=${others[i]}`]);
     signer = await loadOrCreateIdentity(join(here.directory, 'signer'));

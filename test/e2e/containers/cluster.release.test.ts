@@ -5,12 +5,12 @@
  */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { EXIT } from '../../../src/cli/exit-codes.ts';
+import type { Load } from '../../../src/demo/ledger/load.ts';
 import type {
   ClusterStatus,
   GroupStatus,
   InviteAnswer,
 } from '../../../src/operator/api/operator.ts';
-import type { Load } from '../../tools/lab/clients.ts';
 import { ContainerCluster, PATIENCE_MS } from './support/container-cluster.ts';
 import { FOUNDERS, GROUP } from './support/layout.ts';
 

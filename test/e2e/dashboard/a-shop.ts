@@ -3,8 +3,8 @@
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { MARK } from '../../../src/demo/cluster/processes.ts';
 import type { EmbeddedCluster } from '../../tools/demo/embedded-cluster.ts';
-import { MARK } from '../../tools/demo/processes.ts';
 import { type Ended, on } from '../support/workspace.ts';
 
 export const SHOP = 'shop';

@@ -9,9 +9,10 @@ import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { GROUP, NODES } from '../../../src/demo/cluster/embedded-config.ts';
+import { PATIENCE_MS } from '../../../src/demo/cluster/local-cluster.ts';
 import { ask } from '../../operator/server/unix-client.ts';
-import { type EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../../tools/demo/embedded-cluster.ts';
-import { GROUP, NODES } from '../../tools/demo/embedded-config.ts';
+import { type EmbeddedCluster, HOLDFAST } from '../../tools/demo/embedded-cluster.ts';
 import { freeEndpoints } from '../../tools/demo/loopback.ts';
 import { calmOf } from '../support/calm.ts';
 import { endOf, LIMIT_MS, workspace } from '../support/workspace.ts';
@@ -199,7 +200,7 @@ describe('the dashboard', () => {
     ).toString();
     expect(output).toContain('as root on every node');
     const file = join(dirname(path), 'dashboard.yaml');
-    const [address = ''] = await freeEndpoints(1);
+    const [address = ''] = freeEndpoints(1);
     writeFileSync(file, readFileSync(file, 'utf8').replace('0.0.0.0:7443', address));
     const service = spawn(process.execPath, argv('serve', '--json'), {
       env: { ...process.env, HOLDFAST_SOCKET: socketOf(seenBy) },

@@ -4,8 +4,8 @@
  */
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { GROUP } from '../../../src/demo/cluster/embedded-config.ts';
 import type { EmbeddedCluster } from '../../tools/demo/embedded-cluster.ts';
-import { GROUP } from '../../tools/demo/embedded-config.ts';
 import { calmOf } from '../support/calm.ts';
 import { LIMIT_MS, workspace } from '../support/workspace.ts';
 import { launch, misfitsOf, picture, violationsOf, WIDTHS } from './browser.ts';

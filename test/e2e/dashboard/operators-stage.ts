@@ -6,11 +6,12 @@ import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Page } from 'playwright-core';
 import { expect, onTestFinished } from 'vitest';
+import { NODES, PATIENT_TIMEOUTS } from '../../../src/demo/cluster/embedded-config.ts';
+import { PATIENCE_MS } from '../../../src/demo/cluster/local-cluster.ts';
+import { MARK } from '../../../src/demo/cluster/processes.ts';
 import { ask } from '../../operator/server/unix-client.ts';
-import { HOLDFAST, PATIENCE_MS } from '../../tools/demo/embedded-cluster.ts';
-import { NODES, PATIENT_TIMEOUTS } from '../../tools/demo/embedded-config.ts';
+import { HOLDFAST } from '../../tools/demo/embedded-cluster.ts';
 import { freeEndpoints } from '../../tools/demo/loopback.ts';
-import { MARK } from '../../tools/demo/processes.ts';
 import { endOf, on, workspace } from '../support/workspace.ts';
 import { launch, signIn } from './browser.ts';
 
@@ -48,7 +49,7 @@ export async function operatorsStage() {
   };
   const passwords = { ada: account('ada'), bob: account('bob') };
   const settings = join(place, 'dashboard.yaml');
-  const [address = ''] = await freeEndpoints(1);
+  const [address = ''] = freeEndpoints(1);
   writeFileSync(settings, readFileSync(settings, 'utf8').replace('0.0.0.0:7443', address));
   let served: ChildProcess;
   const serve = async (): Promise<void> => {

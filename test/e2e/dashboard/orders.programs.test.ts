@@ -1,8 +1,8 @@
 /** The dashboard shows the true result of each order, and the keyboard can give one. Real daemons, a real browser. */
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { NODES } from '../../../src/demo/cluster/embedded-config.ts';
 import type { ClusterStatus } from '../../../src/operator/api/operator.ts';
-import { NODES } from '../../tools/demo/embedded-config.ts';
 import { LIMIT_MS } from '../support/workspace.ts';
 import { misfitsOf, picture, violationsOf } from './browser.ts';
 import {

@@ -1,8 +1,8 @@
 /** What an operator has ordered looks planned from its first moment. The page itself notes each state that it shows. */
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { PATIENT_TIMEOUTS } from '../../../src/demo/cluster/embedded-config.ts';
 import type { EmbeddedCluster } from '../../tools/demo/embedded-cluster.ts';
-import { PATIENT_TIMEOUTS } from '../../tools/demo/embedded-config.ts';
 import { calmOf } from '../support/calm.ts';
 import { type Ended, LIMIT_MS, on, workspace } from '../support/workspace.ts';
 import { applyShop, SHOP } from './a-shop.ts';

@@ -6,8 +6,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { Load } from '../../../src/demo/ledger/load.ts';
 import { PASSWORD } from '../../dashboard/a-dashboard.ts';
-import { Load } from '../../tools/lab/clients.ts';
 import { guestAddress, PUBLIC } from '../../tools/lab/kernel/network.ts';
 import {
   FLOATING_IP,

@@ -5,8 +5,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Browser, Page } from 'playwright-core';
+import { PATIENCE_MS } from '../../../src/demo/cluster/local-cluster.ts';
 import { PASSWORD } from '../../dashboard/a-dashboard.ts';
-import { type EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../../tools/demo/embedded-cluster.ts';
+import { type EmbeddedCluster, HOLDFAST } from '../../tools/demo/embedded-cluster.ts';
 import { freeEndpoints } from '../../tools/demo/loopback.ts';
 import { type Ended, endOf, holdfast } from '../support/workspace.ts';
 import { signIn } from './browser.ts';
@@ -38,7 +39,7 @@ export class TeamDashboard {
   /** Needs an account. After `stop`, it listens on the same port again. */
   async start(): Promise<void> {
     const file = join(dirname(this.#cluster.config.path), 'dashboard.yaml');
-    const [address = ''] = await freeEndpoints(1);
+    const [address = ''] = freeEndpoints(1);
     writeFileSync(file, readFileSync(file, 'utf8').replace('0.0.0.0:7443', address));
     const service = spawn(process.execPath, [HOLDFAST, ...this.#argv(['serve', '--json'])], {
       stdio: ['ignore', 'pipe', 'ignore'],

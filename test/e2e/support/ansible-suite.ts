@@ -4,9 +4,15 @@ import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } 
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { loadConfig } from '../../../src/config/load.ts';
-import { HOLDFAST, PATIENCE_MS } from '../../tools/demo/embedded-cluster.ts';
+import { PATIENCE_MS } from '../../../src/demo/cluster/local-cluster.ts';
+import {
+  MARK,
+  marked,
+  removeControlGroups,
+  signalAll,
+} from '../../../src/demo/cluster/processes.ts';
+import { HOLDFAST } from '../../tools/demo/embedded-cluster.ts';
 import { freeEndpoints } from '../../tools/demo/loopback.ts';
-import { MARK, marked, removeControlGroups, signalAll } from '../../tools/demo/processes.ts';
 import { until } from '../../tools/until.ts';
 import { AnsibleSite, type Played } from './ansible-site.ts';
 import { LIMIT_MS } from './workspace.ts';
@@ -84,7 +90,7 @@ export function testTheRole(program: string): void {
 
   beforeAll(async () => {
     site.lay([...THREE, 'witness']);
-    endpoints = await freeEndpoints(8);
+    endpoints = freeEndpoints(8);
     const options = ['--listen', `${endpoints[3]}`, '--data-directory', site.path('witness')];
     const argv = [HOLDFAST, 'witness', ...options];
     spawn(process.execPath, argv, { env: site.environment, stdio: 'ignore' });

@@ -3,10 +3,11 @@
  * same epoch and the same term, every daemon is the process that it was, and clients get answers.
  */
 import { expect } from 'vitest';
+import { GROUP, NODES } from '../../../src/demo/cluster/embedded-config.ts';
+import { PATIENCE_MS } from '../../../src/demo/cluster/local-cluster.ts';
+import type { Load } from '../../../src/demo/ledger/load.ts';
 import type { ClusterStatus } from '../../../src/operator/api/operator.ts';
-import { type EmbeddedCluster, PATIENCE_MS } from '../../tools/demo/embedded-cluster.ts';
-import { GROUP, NODES } from '../../tools/demo/embedded-config.ts';
-import type { Load } from '../../tools/lab/clients.ts';
+import type { EmbeddedCluster } from '../../tools/demo/embedded-cluster.ts';
 import { until } from '../../tools/lab/kernel/index.ts';
 
 /** Answers that clients must still get afterwards. */

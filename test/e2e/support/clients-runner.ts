@@ -7,11 +7,12 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parse, stringify } from 'yaml';
+import { GROUP, NODES, PATIENT_TIMEOUTS } from '../../../src/demo/cluster/embedded-config.ts';
+import { PATIENCE_MS } from '../../../src/demo/cluster/local-cluster.ts';
 import { SilentClients } from '../../linux/network/routed-stage.ts';
 import { addMachines, inside, sh } from '../../resources/support/machines.ts';
 import { reporting } from '../../tools/contract/report-line.ts';
-import { EmbeddedCluster, PATIENCE_MS } from '../../tools/demo/embedded-cluster.ts';
-import { GROUP, NODES, PATIENT_TIMEOUTS } from '../../tools/demo/embedded-config.ts';
+import { EmbeddedCluster } from '../../tools/demo/embedded-cluster.ts';
 import { until } from '../../tools/until.ts';
 import { dataFrom } from './workspace.ts';
 

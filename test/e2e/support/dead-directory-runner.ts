@@ -6,6 +6,7 @@ import { deepEqual, equal, rejects } from 'node:assert/strict';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { LevelLogStore } from '../../../src/daemon/raft/io/level-log-store.ts';
+import { treeOf } from '../../../src/demo/cluster/processes.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { withDeadline } from '../../../src/linux/deadline.ts';
 import { stat } from '../../../src/linux/files.ts';
@@ -14,7 +15,6 @@ import { findLink } from '../../../src/linux/network/network.ts';
 import { run } from '../../../src/linux/process/run.ts';
 import { hungPlace } from '../../resources/support/hung-place.ts';
 import { reporting } from '../../tools/contract/report-line.ts';
-import { treeOf } from '../../tools/demo/processes.ts';
 import { until } from '../../tools/until.ts';
 
 /** More than the pool has threads. */

@@ -8,11 +8,12 @@ import { createSocket } from 'node:dgram';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
+import { GROUP, NODES, PATIENT_TIMEOUTS } from '../../../src/demo/cluster/embedded-config.ts';
+import { PATIENCE_MS } from '../../../src/demo/cluster/local-cluster.ts';
+import { removeControlGroups } from '../../../src/demo/cluster/processes.ts';
 import { must, works } from '../../resources/support/shell.ts';
 import { reporting } from '../../tools/contract/report-line.ts';
-import { EmbeddedCluster, HOLDFAST, PATIENCE_MS } from '../../tools/demo/embedded-cluster.ts';
-import { GROUP, NODES, PATIENT_TIMEOUTS } from '../../tools/demo/embedded-config.ts';
-import { removeControlGroups } from '../../tools/demo/processes.ts';
+import { EmbeddedCluster, HOLDFAST } from '../../tools/demo/embedded-cluster.ts';
 import { until } from '../../tools/lab/kernel/index.ts';
 
 const [OWNER] = NODES;

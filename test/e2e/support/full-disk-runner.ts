@@ -5,12 +5,13 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { PATIENT_TIMEOUTS } from '../../../src/demo/cluster/embedded-config.ts';
+import { PATIENCE_MS } from '../../../src/demo/cluster/local-cluster.ts';
 import { SmallDisk } from '../../daemon/raft/io/full-disk.ts';
 import { ask } from '../../operator/server/unix-client.ts';
 import { must } from '../../resources/support/shell.ts';
 import { reporting } from '../../tools/contract/report-line.ts';
-import { EmbeddedCluster, PATIENCE_MS } from '../../tools/demo/embedded-cluster.ts';
-import { PATIENT_TIMEOUTS } from '../../tools/demo/embedded-config.ts';
+import { EmbeddedCluster } from '../../tools/demo/embedded-cluster.ts';
 
 const OWNER = 'node1';
 const DISK_MEGABYTES = 96;

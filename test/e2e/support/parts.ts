@@ -1,7 +1,8 @@
 /** The processes of a node by what they are, so that a test can strike exactly one of them. */
 import { readFileSync } from 'node:fs';
-import { type EmbeddedCluster, PATIENCE_MS } from '../../tools/demo/embedded-cluster.ts';
-import { marked } from '../../tools/demo/processes.ts';
+import { PATIENCE_MS } from '../../../src/demo/cluster/local-cluster.ts';
+import { marked } from '../../../src/demo/cluster/processes.ts';
+import type { EmbeddedCluster } from '../../tools/demo/embedded-cluster.ts';
 import { until } from '../../tools/lab/kernel/index.ts';
 
 /** The guardian that the running daemon of this node has now; null: none. */

@@ -9,8 +9,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Problem } from '../../../src/lib/error.ts';
 import type { Answer } from '../../../src/operator/api/operator.ts';
+import type { EmbeddedOptions } from '../../tools/demo/embedded-cluster.ts';
 import { EmbeddedCluster, HOLDFAST } from '../../tools/demo/embedded-cluster.ts';
-import type { EmbeddedOptions } from '../../tools/demo/embedded-config.ts';
 
 /** For one test, or for the start of a cluster; there only to end a failure. */
 export const LIMIT_MS = 120_000;

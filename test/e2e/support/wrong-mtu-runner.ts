@@ -6,13 +6,13 @@ import { deepEqual, doesNotMatch, equal, match } from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
+import { NODES, PATIENT_TIMEOUTS } from '../../../src/demo/cluster/embedded-config.ts';
 import type { ClusterStatus } from '../../../src/operator/api/operator.ts';
 import { ask } from '../../operator/server/unix-client.ts';
 import { addMachines, inside, sh } from '../../resources/support/machines.ts';
 import { works } from '../../resources/support/shell.ts';
 import { reporting } from '../../tools/contract/report-line.ts';
 import { EmbeddedCluster } from '../../tools/demo/embedded-cluster.ts';
-import { NODES, PATIENT_TIMEOUTS } from '../../tools/demo/embedded-config.ts';
 import { until } from '../../tools/until.ts';
 import { dataFrom, on } from './workspace.ts';
 

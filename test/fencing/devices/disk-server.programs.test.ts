@@ -1,6 +1,9 @@
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { DEFAULT_TARGET } from '../../../src/demo/disk/commands.ts';
+import { EmulatedDisk } from '../../../src/demo/disk/disk.ts';
+import { DiskServer } from '../../../src/demo/disk/server.ts';
 import { openFenceDevice } from '../../../src/fencing/devices/choose.ts';
 import { parseEmulated } from '../../../src/fencing/devices/emulated/address.ts';
 import { EmulatedDevice } from '../../../src/fencing/devices/emulated/client.ts';
@@ -8,9 +11,6 @@ import { MAX_LINE_BYTES } from '../../../src/fencing/devices/emulated/wire.ts';
 import type { Clock } from '../../../src/lib/clock.ts';
 import { ask } from '../../tools/contract/fence-device.ts';
 import { scratch } from '../../tools/scratch.ts';
-import { DEFAULT_TARGET } from '../emulated/commands.ts';
-import { EmulatedDisk } from '../emulated/disk.ts';
-import { DiskServer } from '../emulated/server.ts';
 
 const soon = () => AbortSignal.timeout(10_000);
 

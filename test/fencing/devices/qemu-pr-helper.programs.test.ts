@@ -8,6 +8,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { isRefusedOnTheWay } from '../../../src/demo/disk/strictest-path.ts';
 import {
   persistentReserveIn,
   REPORT_CAPABILITIES,
@@ -23,7 +24,6 @@ import type { ScsiRequest } from '../../../src/linux/disk/sg-io.ts';
 import { provide } from '../../tools/sandbox/packages.ts';
 import { suiteScratch } from '../../tools/scratch.ts';
 import { until } from '../../tools/until.ts';
-import { isRefusedOnTheWay } from '../emulated/strictest-path.ts';
 
 provide({ 'qemu-pr-helper': 'qemu-system-common', '/usr/bin/python3': 'python3' });
 

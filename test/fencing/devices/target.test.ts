@@ -3,9 +3,13 @@
  * attention.
  */
 import { describe, expect, it } from 'vitest';
+import {
+  DEFAULT_TARGET,
+  type ReserveOut,
+  type TargetOptions,
+} from '../../../src/demo/disk/commands.ts';
+import { EmulatedTarget } from '../../../src/demo/disk/target.ts';
 import type { ReservationType } from '../../../src/fencing/fence-device.ts';
-import { DEFAULT_TARGET, type ReserveOut, type TargetOptions } from '../emulated/commands.ts';
-import { EmulatedTarget } from '../emulated/target.ts';
 
 const [H, R, U] = ['holder', 'registrant', 'unregistered'];
 const KEYS: Readonly<Record<string, bigint>> = { [H]: 1n, [R]: 2n };

@@ -2,9 +2,9 @@
  * What two targets are compared by: one logical unit, several I_T nexuses, one command at a time.
  * Every answer is a word: `good`, `conflict`, or sense key and additional code such as `5:26/04`.
  */
-import type { ReserveOut, Status } from '../emulated/commands.ts';
-import { DEFAULT_TARGET } from '../emulated/commands.ts';
-import { EmulatedTarget } from '../emulated/target.ts';
+import type { ReserveOut, Status } from '../../../src/demo/disk/commands.ts';
+import { DEFAULT_TARGET } from '../../../src/demo/disk/commands.ts';
+import { EmulatedTarget } from '../../../src/demo/disk/target.ts';
 
 export type Answer = string;
 export type State = {

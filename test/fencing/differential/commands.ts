@@ -1,8 +1,8 @@
 /** Random service actions, mostly with the key that the nexus has, so that most of them do something. */
 
+import type { ReserveOut } from '../../../src/demo/disk/commands.ts';
 import type { ReservationType } from '../../../src/fencing/fence-device.ts';
 import type { Random } from '../../../src/lib/random.ts';
-import type { ReserveOut } from '../emulated/commands.ts';
 
 export const TYPES: readonly ReservationType[] = [1, 3, 5, 6, 7, 8];
 const KEYS = 5;

@@ -3,8 +3,8 @@
  * answer, who is told what, keys, reservation, generation, rights. Nothing is assumed of either.
  */
 
+import type { ReserveOut } from '../../../src/demo/disk/commands.ts';
 import { seededRandom } from '../../../src/lib/random.ts';
-import type { ReserveOut } from '../emulated/commands.ts';
 import type { Bench, State } from './bench.ts';
 import { randomCommand } from './commands.ts';
 

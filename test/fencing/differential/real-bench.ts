@@ -1,5 +1,6 @@
 /** A real disk, one device node for each I_T nexus, by SG_IO. */
 
+import type { ReserveOut } from '../../../src/demo/disk/commands.ts';
 import {
   parseCapabilities,
   parseKeys,
@@ -9,7 +10,6 @@ import {
 } from '../../../src/fencing/devices/scsi/commands.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
 import { type ScsiCommand, type ScsiResult, SgDevice } from '../../../src/linux/disk/sg-io.ts';
-import type { ReserveOut } from '../emulated/commands.ts';
 import { type Answer, type Bench, drain, type State, sorted } from './bench.ts';
 
 /** SPC-4 §6.16 table 201. */

@@ -4,8 +4,8 @@
  * lost. SEQUENCES is their number, or FIRST-LAST; none begins after so many seconds. Prints counts by
  * known difference, and the differences that are not known.
  */
-import { DEFAULT_TARGET } from '../emulated/commands.ts';
-import { EmulatedTarget } from '../emulated/target.ts';
+import { DEFAULT_TARGET } from '../../../src/demo/disk/commands.ts';
+import { EmulatedTarget } from '../../../src/demo/disk/target.ts';
 import { EmulatedBench } from './bench.ts';
 import { blank, compareSequence, type Difference, text } from './compare.ts';
 import { knownDifference, type TargetName } from './known.ts';

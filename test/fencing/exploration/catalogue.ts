@@ -4,13 +4,13 @@
  * and looked up from then on. Millions of worlds are made of some thousand of these.
  */
 
+import { DEFAULT_TARGET, type TargetOptions } from '../../../src/demo/disk/commands.ts';
+import { EmulatedTarget } from '../../../src/demo/disk/target.ts';
+import { execute } from '../../../src/demo/disk/verbs.ts';
 import type { PrCommand, PrReply } from '../../../src/fencing/fence-device.ts';
 import type { DefenceGoal, DefenceState } from '../../../src/fencing/protocol/defence.ts';
 import type { TakeoverGoal, TakeoverState } from '../../../src/fencing/protocol/takeover-state.ts';
 import { Interned, PairMap } from '../../tools/exploration/tables.ts';
-import { DEFAULT_TARGET, type TargetOptions } from '../emulated/commands.ts';
-import { EmulatedTarget } from '../emulated/target.ts';
-import { execute } from '../emulated/verbs.ts';
 import { nexusName, STRANGER, STRANGERS_KEY } from './names.ts';
 import type { Protocol } from './protocol.ts';
 

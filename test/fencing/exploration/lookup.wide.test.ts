@@ -3,8 +3,8 @@
  * their own, which no lookup has touched, and each answer and each state is compared.
  */
 import { expect, test } from 'vitest';
+import type { EmulatedTarget } from '../../../src/demo/disk/target.ts';
 import { seededRandom } from '../../../src/lib/random.ts';
-import type { EmulatedTarget } from '../emulated/target.ts';
 import { keyOf, type Performed } from './catalogue.ts';
 import { TARGET } from './layout.ts';
 import { REAL } from './protocol.ts';

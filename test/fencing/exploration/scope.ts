@@ -4,8 +4,8 @@
  * end.
  */
 
+import type { TargetOptions } from '../../../src/demo/disk/commands.ts';
 import type { PathId, ReservationType } from '../../../src/fencing/fence-device.ts';
-import type { TargetOptions } from '../emulated/commands.ts';
 
 /** How often each may happen, 0 … 3. */
 export type Budget = {

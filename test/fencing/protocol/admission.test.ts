@@ -3,12 +3,12 @@
  * it joins. Every way in which a newer owner's takeover can come in between is tried.
  */
 import { describe, expect, it } from 'vitest';
+import { DEFAULT_TARGET, type ReserveOut } from '../../../src/demo/disk/commands.ts';
+import { EmulatedTarget } from '../../../src/demo/disk/target.ts';
+import { execute, word } from '../../../src/demo/disk/verbs.ts';
 import type { PrCommand, PrReply } from '../../../src/fencing/fence-device.ts';
 import { admit, beginAdmission } from '../../../src/fencing/protocol/admission.ts';
 import { packKey } from '../../../src/fencing/protocol/key.ts';
-import { DEFAULT_TARGET, type ReserveOut } from '../emulated/commands.ts';
-import { EmulatedTarget } from '../emulated/target.ts';
-import { execute, word } from '../emulated/verbs.ts';
 
 const key = (node: number, epoch: number) => packKey({ tag: 7, node, epoch });
 const MINE = key(2, 20);

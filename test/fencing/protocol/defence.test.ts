@@ -1,5 +1,12 @@
 /** The defence: what the owner learns from its disk, and which keys it preempts. */
 import { describe, expect, it } from 'vitest';
+import {
+  DEFAULT_TARGET,
+  type ReserveOut,
+  type TargetOptions,
+} from '../../../src/demo/disk/commands.ts';
+import { EmulatedTarget } from '../../../src/demo/disk/target.ts';
+import { execute } from '../../../src/demo/disk/verbs.ts';
 import type { PrCommand, PrReply } from '../../../src/fencing/fence-device.ts';
 import {
   beginDefence,
@@ -7,9 +14,6 @@ import {
   defend,
 } from '../../../src/fencing/protocol/defence.ts';
 import { packKey } from '../../../src/fencing/protocol/key.ts';
-import { DEFAULT_TARGET, type ReserveOut, type TargetOptions } from '../emulated/commands.ts';
-import { EmulatedTarget } from '../emulated/target.ts';
-import { execute } from '../emulated/verbs.ts';
 
 const key = (node: number, epoch: number) => packKey({ tag: 7, node, epoch });
 const MINE = key(2, 20);

@@ -3,12 +3,12 @@
  * A reservation that was gone for a while asks for a reset.
  */
 import { describe, expect, it } from 'vitest';
+import { DEFAULT_TARGET, type ReserveOut } from '../../../src/demo/disk/commands.ts';
+import { EmulatedTarget } from '../../../src/demo/disk/target.ts';
+import { execute } from '../../../src/demo/disk/verbs.ts';
 import { packKey } from '../../../src/fencing/protocol/key.ts';
 import { begin, step } from '../../../src/fencing/protocol/takeover.ts';
 import type { TakeoverGoal, TakeoverState } from '../../../src/fencing/protocol/takeover-state.ts';
-import { DEFAULT_TARGET, type ReserveOut } from '../emulated/commands.ts';
-import { EmulatedTarget } from '../emulated/target.ts';
-import { execute } from '../emulated/verbs.ts';
 
 const key = (node: number, epoch: number) => packKey({ tag: 7, node, epoch });
 const GOAL: TakeoverGoal = {

@@ -11,14 +11,14 @@
  * told that it holds the disk can write through each path unless somebody newer has come.
  */
 
+import { DEFAULT_TARGET, type TargetOptions } from '../../../src/demo/disk/commands.ts';
+import { EmulatedTarget } from '../../../src/demo/disk/target.ts';
+import { execute } from '../../../src/demo/disk/verbs.ts';
 import type { PathId, PrCommand, ReservationType } from '../../../src/fencing/fence-device.ts';
 import { packKey } from '../../../src/fencing/protocol/key.ts';
 import type { TakeoverGoal, TakeoverState } from '../../../src/fencing/protocol/takeover-state.ts';
 import type { Epoch } from '../../../src/lib/ids.ts';
 import { type Random, seededRandom } from '../../../src/lib/random.ts';
-import { DEFAULT_TARGET, type TargetOptions } from '../emulated/commands.ts';
-import { EmulatedTarget } from '../emulated/target.ts';
-import { execute } from '../emulated/verbs.ts';
 import { type Protocol, REAL } from '../exploration/protocol.ts';
 
 export const TAG = 0x4846;

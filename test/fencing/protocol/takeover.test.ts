@@ -1,12 +1,16 @@
 /** The steps of a takeover, one situation at a time, against the emulated target. */
 import { describe, expect, it } from 'vitest';
+import {
+  DEFAULT_TARGET,
+  type ReserveOut,
+  type TargetOptions,
+} from '../../../src/demo/disk/commands.ts';
+import { EmulatedTarget } from '../../../src/demo/disk/target.ts';
+import { execute } from '../../../src/demo/disk/verbs.ts';
 import type { PrCommand, PrReply, ReservationType } from '../../../src/fencing/fence-device.ts';
 import { packKey } from '../../../src/fencing/protocol/key.ts';
 import { begin, MAX_REPEATS, step } from '../../../src/fencing/protocol/takeover.ts';
 import type { TakeoverGoal, TakeoverState } from '../../../src/fencing/protocol/takeover-state.ts';
-import { DEFAULT_TARGET, type ReserveOut, type TargetOptions } from '../emulated/commands.ts';
-import { EmulatedTarget } from '../emulated/target.ts';
-import { execute } from '../emulated/verbs.ts';
 
 const TAG = 0x4846;
 const key = (node: number, epoch: number) => packKey({ tag: TAG, node, epoch });

@@ -6,14 +6,15 @@
  * forever, or end between two commands. A mount has a write in flight whenever the disk accepts one. Such a write
  * stays until a reset ends it. Unit attentions only repeat a command, so they are skipped.
  */
+
+import { DEFAULT_TARGET } from '../../../src/demo/disk/commands.ts';
+import { conflicts } from '../../../src/demo/disk/reservations.ts';
+import { EmulatedTarget } from '../../../src/demo/disk/target.ts';
+import { execute } from '../../../src/demo/disk/verbs.ts';
 import type { PrCommand, PrReply } from '../../../src/fencing/fence-device.ts';
 import { packKey } from '../../../src/fencing/protocol/key.ts';
 import type { ProtocolStep } from '../../../src/fencing/protocol/protocol-step.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
-import { DEFAULT_TARGET } from '../emulated/commands.ts';
-import { conflicts } from '../emulated/reservations.ts';
-import { EmulatedTarget } from '../emulated/target.ts';
-import { execute } from '../emulated/verbs.ts';
 import type { Protocol } from '../exploration/protocol.ts';
 import type { CallerRule, Harm, Scope } from './scopes.ts';
 

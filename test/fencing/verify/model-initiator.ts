@@ -3,11 +3,11 @@
  * the standard that is broken, and nothing else.
  */
 
+import { DEFAULT_TARGET, type TargetOptions } from '../../../src/demo/disk/commands.ts';
+import { EmulatedTarget } from '../../../src/demo/disk/target.ts';
+import { execute, word } from '../../../src/demo/disk/verbs.ts';
 import type { PrCommand } from '../../../src/fencing/fence-device.ts';
 import type { Answer, Initiator, Verb, Who } from '../../../src/fencing/verify/types.ts';
-import { DEFAULT_TARGET, type TargetOptions } from '../emulated/commands.ts';
-import { EmulatedTarget } from '../emulated/target.ts';
-import { execute, word } from '../emulated/verbs.ts';
 
 export const IDENTITY = 'naa.6001405000000001';
 const BLOCK = 7;

@@ -3,10 +3,10 @@
  * wrong in one way: a check that did not notice would be worth nothing.
  */
 import { describe, expect, it } from 'vitest';
+import type { EmulatedTarget } from '../../../src/demo/disk/target.ts';
 import { CHECKS } from '../../../src/fencing/verify/plan.ts';
 import type { Finding, Verb, WriteOpcode } from '../../../src/fencing/verify/types.ts';
 import { type Report, verify } from '../../../src/fencing/verify/verification.ts';
-import type { EmulatedTarget } from '../emulated/target.ts';
 import { BEFORE, type Fault, type Storage, storage } from './model-initiator.ts';
 
 const calm = new AbortController().signal;

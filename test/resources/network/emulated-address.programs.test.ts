@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { connect, createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { Segment } from '../../../src/demo/cluster/segment.ts';
 import { monotonicClock as clock } from '../../../src/linux/clock.ts';
 import { PacketFilter } from '../../../src/linux/network/packet-filter.ts';
 import { askSegment } from '../../../src/linux/network/segment-client.ts';
@@ -12,7 +13,6 @@ import {
   RESOURCE_AGENT_CONTRACT,
   reset,
 } from '../../tools/contract/resource-agent.ts';
-import { Segment } from '../../tools/demo/segment.ts';
 import { scratch } from '../../tools/scratch.ts';
 import { until } from '../../tools/until.ts';
 import { contextOf, resource } from '../support/definitions.ts';

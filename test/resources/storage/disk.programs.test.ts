@@ -1,6 +1,10 @@
 /** The disk agent on an emulated disk; on real ones: test/fencing/real-disk.long.test.ts. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Parameter } from '../../../src/cluster/definition.ts';
+import { DEFAULT_TARGET } from '../../../src/demo/disk/commands.ts';
+import { EmulatedDisk } from '../../../src/demo/disk/disk.ts';
+import { DiskServer } from '../../../src/demo/disk/server.ts';
+import { execute } from '../../../src/demo/disk/verbs.ts';
 import {
   type DeviceChoice,
   type OpenDevice,
@@ -15,10 +19,6 @@ import { monotonicClock } from '../../../src/linux/clock.ts';
 import { adopt } from '../../../src/resources/adopt.ts';
 import type { ActionContext, Outcome, ResourceAgent } from '../../../src/resources/agent.ts';
 import { createDiskAgent } from '../../../src/resources/storage/disk/agent.ts';
-import { DEFAULT_TARGET } from '../../fencing/emulated/commands.ts';
-import { EmulatedDisk } from '../../fencing/emulated/disk.ts';
-import { DiskServer } from '../../fencing/emulated/server.ts';
-import { execute } from '../../fencing/emulated/verbs.ts';
 import { callWithMutant } from '../../tools/mutants/call.ts';
 import { startAndMonitor } from './disk-control.ts';
 

@@ -1,15 +1,15 @@
 /** Members of a volume on the emulated target, through a multipath map. Races: test/fencing/sharing. */
 
 import { beforeEach, expect, it } from 'vitest';
+import { DEFAULT_TARGET, type TargetOptions } from '../../../src/demo/disk/commands.ts';
+import { EmulatedTarget } from '../../../src/demo/disk/target.ts';
+import { execute } from '../../../src/demo/disk/verbs.ts';
 import { MultipathDisk } from '../../../src/fencing/devices/multipath/multipath-disk.ts';
 import { IdleProof } from '../../../src/fencing/idle-proof.ts';
 import { failure, success } from '../../../src/lib/result.ts';
 import { monotonicClock } from '../../../src/linux/clock.ts';
 import { SharedDisk } from '../../../src/resources/storage/shared-disk.ts';
 import { named } from '../../fencing/devices/named.ts';
-import { DEFAULT_TARGET, type TargetOptions } from '../../fencing/emulated/commands.ts';
-import { EmulatedTarget } from '../../fencing/emulated/target.ts';
-import { execute } from '../../fencing/emulated/verbs.ts';
 import { aVolume } from '../../volume/a-volume.ts';
 
 const { signal } = new AbortController();

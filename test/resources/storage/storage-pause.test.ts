@@ -2,6 +2,9 @@
 
 import { describe, expect, it } from 'vitest';
 import { callAgent } from '../../../src/daemon/owner/io/call-agent.ts';
+import { DEFAULT_TARGET } from '../../../src/demo/disk/commands.ts';
+import { EmulatedTarget } from '../../../src/demo/disk/target.ts';
+import { execute } from '../../../src/demo/disk/verbs.ts';
 import { MultipathDisk } from '../../../src/fencing/devices/multipath/multipath-disk.ts';
 import type { PathCommands } from '../../../src/fencing/devices/real-disk.ts';
 import { isAnswered, type PrStatus } from '../../../src/fencing/fence-device.ts';
@@ -12,9 +15,6 @@ import {
 } from '../../../src/resources/storage/disk/agent.ts';
 import { SharedDisk } from '../../../src/resources/storage/shared-disk.ts';
 import { named } from '../../fencing/devices/named.ts';
-import { DEFAULT_TARGET } from '../../fencing/emulated/commands.ts';
-import { EmulatedTarget } from '../../fencing/emulated/target.ts';
-import { execute } from '../../fencing/emulated/verbs.ts';
 import { VirtualClock } from '../../tools/simulation/virtual-clock.ts';
 import { contextOf, resource } from '../support/definitions.ts';
 

@@ -2,9 +2,9 @@
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
+import { failureLines } from '../../../src/demo/failure.ts';
 import { until } from '../until.ts';
-import { failureLines } from './failure.ts';
-import type { DemoReport } from './scenario.ts';
+import { expectGoodReport } from './check-demo.ts';
 import { readShop } from './shop-file.ts';
 
 const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
@@ -24,15 +24,7 @@ it('without root, the demo says so and runs embedded', LIMIT, async ({ signal })
   expect(failure, String(stdout)).toBeNull();
   expect(stderr).toMatch(/embedded demo: .* need root on Debian 12 or 13, but .+\n/);
   expect(stderr).not.toMatch(/power/i);
-  const report = JSON.parse(String(stdout)) as DemoReport;
-  expect(report).toMatchObject({ ok: true, mode: 'embedded', lost: 0 });
-  expect(report.acknowledged).toBeGreaterThan(0);
-  expect(report.takeovers.map(({ cause }) => cause)).toEqual([
-    'daemon-kill',
-    'pause',
-    'switchover',
-  ]);
-  for (const { from, to } of report.takeovers) expect(to.node).not.toBe(from.node);
+  expectGoodReport(String(stdout));
 });
 
 it('after a timeout, the demo says what it waited for and what to do, and prints no log', async () => {
@@ -41,7 +33,7 @@ it('after a timeout, the demo says what it waited for and what to do, and prints
   const error = await until(() => false, bound, logs).catch((thrown: unknown) => thrown);
   const text = failureLines(error, { patient: false }).join('\n');
   expect(text).toContain('It was waiting for this: the group is served.');
-  expect(text).toContain('npm run demo -- --patient');
+  expect(text).toContain('--patient');
   expect(text).not.toContain('{');
   expect(failureLines(error, { patient: true }).join()).not.toContain('--patient');
   expect(failureLines(new Error('no disk'), { patient: false })).toEqual([

@@ -1,17 +1,19 @@
 /** The demo with `--kernel`: the ledger, with one Linux kernel for each node and for the SCSI target. */
 
 import { DEFAULT_TIMEOUTS } from '../../../src/cluster/timing.ts';
+import { LedgerClients } from '../../../src/demo/ledger/ledger-clients.ts';
 import { FailoverLab } from '../lab/failover-lab.ts';
 import { KernelLab } from '../lab/kernel/index.ts';
-import { labStage } from './lab-stage.ts';
-import { LedgerClients } from './ledger-clients.ts';
-import type { Stage } from './stage.ts';
+import { type LabStage, labStage } from './lab-stage.ts';
 
 /** A guest has no CPU of its own, so its kernel answers later than that of a physical machine. */
 const TIMEOUTS = { ...DEFAULT_TIMEOUTS, detectionMs: 400 };
 
 /** @param patient use the laboratory's long timeouts, for a busy host */
-export async function kernelStage(say: (line: string) => void, patient: boolean): Promise<Stage> {
+export async function kernelStage(
+  say: (line: string) => void,
+  patient: boolean,
+): Promise<LabStage> {
   const lab = new KernelLab();
   try {
     await lab.up({ nodes: 3, luns: 1, say });

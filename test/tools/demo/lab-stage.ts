@@ -1,9 +1,12 @@
 /** What the two stages in a laboratory share: machines that lose power or freeze, and a real SCSI target. */
+
+import type { Stage } from '../../../src/demo/stage.ts';
 import type { FailoverLab } from '../lab/failover-lab.ts';
 import { type GuestView, observe, violations } from '../lab/recording/observer.ts';
 import { staleWrite } from '../lab/stale-write.ts';
 import { lastLook, until } from '../until.ts';
-import type { Stage } from './stage.ts';
+
+export type LabStage = Stage & { down(): Promise<void> };
 
 const LIMIT_MS = 90_000;
 
@@ -17,7 +20,7 @@ function whyNotReleased(view: GuestView | undefined): string | null {
   return held.length === 0 ? null : `still has ${held.join(' and ')}`;
 }
 
-export function labStage(all: FailoverLab): Omit<Stage, 'mode' | 'groupText' | 'clients'> {
+export function labStage(all: FailoverLab): Omit<LabStage, 'mode' | 'groupText' | 'clients'> {
   const { lab, cluster } = all;
   const guest = (node: string) => lab.guest(guestId(node));
   return {

@@ -4,29 +4,26 @@
  */
 
 import { parseArgs } from 'node:util';
-import { renderTimeline } from '../../../src/cli/render/chart.ts';
-import { terminalOf } from '../../../src/cli/render/terminal.ts';
 import { DEFAULT_TIMEOUTS } from '../../../src/cluster/timing.ts';
+import { Narrator } from '../../../src/demo/narrator.ts';
+import { runScenario } from '../../../src/demo/scenario.ts';
 import { messageOf } from '../../../src/lib/error.ts';
 import { LabError } from '../lab/kernel/index.ts';
 import { GUEST_TIMEOUTS } from '../lab/lab-config.ts';
 import { PackagesMissing } from '../sandbox/packages.ts';
 import { enterSandbox, whyNoSandbox } from '../sandbox/sandbox.ts';
 import { isSystem, SYSTEMS } from '../sandbox/systems.ts';
-import { BRISK_TIMEOUTS, PATIENT_TIMEOUTS } from './embedded-config.ts';
-import { embeddedStage } from './embedded-stage.ts';
-import { failureLines } from './failure.ts';
+import { runBundledDemo } from './bundled.ts';
 import { kernelStage } from './kernel-stage.ts';
+import type { LabStage } from './lab-stage.ts';
 import { nativeStage } from './native-stage.ts';
-import { INDENT, type Output, runScenario } from './scenario.ts';
-import type { Stage } from './stage.ts';
 
 const USAGE = `usage: npm run demo -- [--kernel | --embedded] [--system NAME] [--patient] [--json]
 
 As root on Debian 12 or 13, the demo runs the README's shop.yaml with PostgreSQL and an iSCSI target.
 
   --kernel    give each node its own Linux kernel, and run a small record server (slower; needs root)
-  --embedded  run three daemons on loopback with an emulated disk (the default without root)
+  --embedded  run \`holdfast demo\`: three daemons on loopback, with an emulated disk (the default without root)
   --system    use the packages of another release: ${Object.keys(SYSTEMS).join(', ')}
   --patient   use long timeouts, for a very busy machine
   --json      print the report on standard output, and the progress on standard error`;
@@ -55,27 +52,16 @@ if (embedded && (kernel || system !== undefined))
   exitWithUsage('--embedded excludes --kernel and --system');
 if (system !== undefined && !isSystem(system)) exitWithUsage(`unknown system "${system}"`);
 
-const stream = json ? process.stderr : process.stdout;
-const CLOCK_WIDTH = 8;
-const beganMs = performance.now();
-
-function say(line: string): void {
-  const clock = `${((performance.now() - beganMs) / 1000).toFixed(1)} s `.padStart(CLOCK_WIDTH);
-  stream.write(line === '' ? '\n' : `${clock} ${line}\n`);
-}
-
-const draw: Output['draw'] = (timeline) => {
-  const terminal = terminalOf(stream, process.env);
-  const width = terminal.width - CLOCK_WIDTH - 1 - INDENT.length;
-  for (const line of renderTimeline({ ...terminal, width }, timeline)) say(`${INDENT}${line}`);
-};
+const narrator = new Narrator({ json, patient });
+const { say } = narrator;
 
 const openNative = () => nativeStage(say, patient ? GUEST_TIMEOUTS : DEFAULT_TIMEOUTS);
 const openKernel = () => kernelStage(say, patient);
-const openEmbedded = () => embeddedStage(say, patient ? PATIENT_TIMEOUTS : BRISK_TIMEOUTS);
+const openEmbedded = () =>
+  runBundledDemo([...(json ? ['--json'] : []), ...(patient ? ['--patient'] : [])]);
 
 /** Falls back only if the machine lacks something. Any other failure must show. */
-const ifUnavailable = (name: string, next: () => Promise<Stage>) => (error: unknown) => {
+const ifUnavailable = (name: string, next: () => Promise<LabStage>) => (error: unknown) => {
   const isLack =
     error instanceof PackagesMissing ||
     (error instanceof LabError && error.code === 'PACKAGES_MISSING');
@@ -84,7 +70,7 @@ const ifUnavailable = (name: string, next: () => Promise<Stage>) => (error: unkn
   return next();
 };
 
-async function openStage(): Promise<Stage> {
+async function openStage(): Promise<LabStage> {
   if (embedded) return await openEmbedded();
   const isChosen = kernel || system !== undefined;
   const lack = whyNoSandbox();
@@ -104,16 +90,12 @@ async function openStage(): Promise<Stage> {
 try {
   const stage = await openStage();
   try {
-    const report = await runScenario(stage, { say, draw });
-    if (json) process.stdout.write(`${JSON.stringify(report)}\n`);
-    process.exitCode = report.ok ? 0 : 1;
+    narrator.report(await runScenario(stage, narrator));
   } finally {
     await stage.down();
   }
   say('To try a cluster yourself, run `npm start`.');
 } catch (error) {
-  for (const line of failureLines(error, { patient })) say(line);
-  if (json) process.stdout.write(`${JSON.stringify({ ok: false, error: String(error) })}\n`);
-  process.exitCode = 1;
+  narrator.fail(error);
 }
 process.exit();

@@ -6,12 +6,11 @@ import type { Timeouts } from '../../../src/cluster/timing.ts';
 import { durationText } from '../../../src/lib/duration.ts';
 import { FailoverLab } from '../lab/failover-lab.ts';
 import { startGroup } from '../lab/loop/site.ts';
-import { labStage } from './lab-stage.ts';
+import { type LabStage, labStage } from './lab-stage.ts';
 import { PostgresqlClients } from './postgresql-clients.ts';
 import { readShop } from './shop-file.ts';
-import type { Stage } from './stage.ts';
 
-export type NativeStage = Stage & { readonly all: FailoverLab };
+export type NativeStage = LabStage & { readonly all: FailoverLab };
 
 export async function nativeStage(
   say: (line: string) => void,

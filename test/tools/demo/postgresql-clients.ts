@@ -16,10 +16,10 @@ import {
   startClients,
   type Trial,
 } from '../../../benchmarks/clients/trial.ts';
+import type { Clients, Count, Tally } from '../../../src/demo/stage.ts';
 import { monotonicClock } from '../../../src/linux/clock.ts';
 import type { ClientProcess } from '../lab/kernel/client.ts';
 import { until } from '../until.ts';
-import type { Clients, Count } from './stage.ts';
 
 type Options = Pick<Trial, 'client' | 'program' | 'login'>;
 
@@ -49,13 +49,17 @@ export class PostgresqlClients implements Clients {
     return experienceOf(this.#events, { faultMs, endMs: now() }).outageMs;
   }
 
-  async count(): Promise<Count> {
+  async compare(): Promise<Tally> {
     const { client, login } = this.#options;
-    this.stop();
     const events = [...this.#events];
     const rows = await client.run(postgresql.receipts(login), LONG_COMMAND_MS);
     const acknowledged = events.filter(({ kind }) => kind === 'stored').length;
-    const lost = lostWrites(events, rows);
+    return { acknowledged, lost: lostWrites(events, rows) };
+  }
+
+  async count(): Promise<Count> {
+    this.stop();
+    const { acknowledged, lost } = await this.compare();
     const message = `${acknowledged} rows were committed, and ${lost} of them are missing from the table`;
     return { acknowledged, lost, findings: [{ ok: acknowledged > 0 && lost === 0, message }] };
   }

@@ -5,17 +5,17 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { DEFAULT_TIMEOUTS, VIRTUAL_MACHINE_TIMEOUTS } from '../../../src/cluster/timing.ts';
+import { serveDashboard } from '../../../src/demo/playground/dashboard.ts';
+import { runScenario } from '../../../src/demo/scenario.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
 import { durationText } from '../../../src/lib/duration.ts';
 import { launch } from '../../e2e/dashboard/browser.ts';
 import { guestId } from '../demo/lab-stage.ts';
 import { type NativeStage, nativeStage } from '../demo/native-stage.ts';
-import { runScenario } from '../demo/scenario.ts';
 import { README } from '../demo/shop-file.ts';
 import { daemonFiles } from '../lab/daemon-command.ts';
 import { NativeHost } from '../lab/native/host.ts';
 import { holdfastCommand } from '../lab/program.ts';
-import { serveDashboard } from '../playground/dashboard.ts';
 import { BROWSER } from '../sandbox/needs.ts';
 import { provide } from '../sandbox/packages.ts';
 import { enterSandbox, whyNoSandbox } from '../sandbox/sandbox.ts';

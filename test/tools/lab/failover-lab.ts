@@ -5,9 +5,9 @@
 
 import { HISTORY_LIMIT, type HistoryEntry } from '../../../src/cluster/state.ts';
 import type { Timeouts } from '../../../src/cluster/timing.ts';
+import { Load } from '../../../src/demo/ledger/load.ts';
 import type { ClusterStatus, GroupStatus, Timeline } from '../../../src/operator/api/operator.ts';
 import { Background } from './background.ts';
-import { Load } from './clients.ts';
 import { type ClusterOptions, LabCluster } from './cluster.ts';
 import { askSocket, bundledCommand, daemonCommand } from './daemon-command.ts';
 import { guestAddress, until } from './kernel/index.ts';

@@ -3,7 +3,7 @@ import { cpSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import type { Timeouts } from '../../../src/cluster/timing.ts';
-import { writtenDuration } from '../../../src/lib/duration.ts';
+import { writtenTimeouts } from '../../../src/config/timeouts.ts';
 import { loadOrCreateIdentity } from '../../../src/mesh/identity.ts';
 import { buildServer } from '../ledger/build-server.ts';
 import { daemonFiles } from './daemon-command.ts';
@@ -27,10 +27,6 @@ export const MOUNT_POINT = '/srv/ledger';
 export const GUEST_TIMEOUTS: Timeouts = { detectionMs: 2_000, leaseMs: 6_000 };
 
 /** The value of the key `timeouts` in a file. */
-export function timeoutKeys({ detectionMs, leaseMs }: Timeouts) {
-  return { detection: writtenDuration(detectionMs), lease: writtenDuration(leaseMs) };
-}
-
 export type LabConfigOptions = {
   readonly lab: Lab;
   /** By default, the cluster is named after the laboratory. */
@@ -106,7 +102,7 @@ export function labConfig(
     cluster: options.clusterName ?? `lab-${lab.namespace}`,
     'data-directory': daemonFiles.state,
     socket: daemonFiles.socket,
-    timeouts: timeoutKeys(timeouts),
+    timeouts: writtenTimeouts(timeouts),
     ...(watchdog === undefined ? {} : { watchdog }),
     // In the share, so that the host can read it.
     log: { trace: '/lab/trace' },

@@ -5,13 +5,13 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { beforeAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { LineConnection } from '../../../src/demo/ledger/line-connection.ts';
+import { LoadGenerator, listAll } from '../../../src/demo/ledger/load-generator.ts';
+import { pageSize } from '../../../src/demo/ledger/protocol.ts';
+import { encode } from '../../../src/demo/ledger/record-lines.ts';
 import { provide } from '../sandbox/packages.ts';
 import { suiteScratch } from '../scratch.ts';
 import { buildServer } from './build-server.ts';
-import { LineConnection } from './line-connection.ts';
-import { LoadGenerator, listAll } from './load-generator.ts';
-import { pageSize } from './protocol.ts';
-import { encode } from './record-lines.ts';
 
 const LIMIT_MS = 20_000;
 const OWNER = { node: 'node7', epoch: 9 };

@@ -4,18 +4,18 @@
  * this is where the checkers look: what lands, what is taken, what happens to a stranger.
  */
 
-import type { PrCommand, PrReply } from '../../../src/fencing/fence-device.ts';
-import { packKey, unpackKey } from '../../../src/fencing/protocol/key.ts';
-import type { Epoch, Millis } from '../../../src/lib/ids.ts';
-import type { Random } from '../../../src/lib/random.ts';
 import {
   DEFAULT_TARGET,
   type Status,
   type TargetOptions,
   type Task,
-} from '../../fencing/emulated/commands.ts';
-import { EmulatedTarget } from '../../fencing/emulated/target.ts';
-import { execute } from '../../fencing/emulated/verbs.ts';
+} from '../../../src/demo/disk/commands.ts';
+import { EmulatedTarget } from '../../../src/demo/disk/target.ts';
+import { execute } from '../../../src/demo/disk/verbs.ts';
+import type { PrCommand, PrReply } from '../../../src/fencing/fence-device.ts';
+import { packKey, unpackKey } from '../../../src/fencing/protocol/key.ts';
+import type { Epoch, Millis } from '../../../src/lib/ids.ts';
+import type { Random } from '../../../src/lib/random.ts';
 import type { Effects } from './effects.ts';
 import type { VirtualClock } from './virtual-clock.ts';
 

@@ -9,8 +9,8 @@
  * the file open hears of it at his next fsync, and whoever opens it after that hears of nothing.
  */
 
+import type { Status } from '../../../src/demo/disk/commands.ts';
 import type { Epoch, Millis } from '../../../src/lib/ids.ts';
-import type { Status } from '../../fencing/emulated/commands.ts';
 import type { FreezableClock } from './freezable-clock.ts';
 import { blockOf, type Lun, wordsOf } from './lun.ts';
 import type { San } from './san.ts';

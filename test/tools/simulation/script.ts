@@ -6,9 +6,9 @@
 
 import type { GroupPolicy } from '../../../src/cluster/policy.ts';
 import { DEFAULT_TIMEOUTS } from '../../../src/cluster/timing.ts';
+import type { TargetOptions } from '../../../src/demo/disk/commands.ts';
 import type { Millis } from '../../../src/lib/ids.ts';
 import { type Random, seededRandom } from '../../../src/lib/random.ts';
-import type { TargetOptions } from '../../fencing/emulated/commands.ts';
 import { AIMS, strikeOf, weighed } from './drawing.ts';
 import { standbyFaults } from './faults/mirrors.ts';
 import { powerFaults } from './faults/power.ts';

@@ -2,7 +2,7 @@
  * The client of an emulated disk. It lets a cluster run without a SAN and without privileges.
  *
  * It connects on demand, also after a connection broke. It never repeats a request.
- * The disk itself is a test double in a process of its own: `test/fencing/emulated`.
+ * The disk itself is a process of its own: `src/demo/disk`.
  */
 import { connect, type Socket } from 'node:net';
 import { HoldfastError } from '../../../lib/error.ts';

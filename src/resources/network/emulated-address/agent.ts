@@ -1,6 +1,6 @@
 /**
  * A floating address for the demo, which has no rights to set real ones. The node announces the address on an emulated
- * segment (`test/tools/demo/segment.ts`), and the last announcement wins.
+ * segment (`src/demo/cluster/segment.ts`), and the last announcement wins.
  *
  * There is no packet filter. Only the next owner's announcement takes the traffic from a frozen node.
  */

@@ -11,9 +11,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { getContainerRuntimeClient, type StartedTestContainer } from 'testcontainers';
+import { Load } from '../../../../src/demo/ledger/load.ts';
 import { IDENTITY_FILE, loadOrCreateIdentity } from '../../../../src/mesh/identity.ts';
 import type { Answer, ClusterStatus, GroupStatus } from '../../../../src/operator/api/operator.ts';
-import { Load } from '../../../tools/lab/clients.ts';
 import { until } from '../../../tools/lab/kernel/index.ts';
 import * as layout from './layout.ts';
 import { CLUSTER_LABEL, NodeContainer } from './node-container.ts';
@@ -24,7 +24,7 @@ const ASK_EVERY_MS = 1_000;
 const RUNNING = / info +running \(/;
 const TOKEN_PATH = '/run/holdfast/token';
 const LEDGER_SOURCE = fileURLToPath(
-  new URL('../../../tools/demo/embedded-ledger.ts', import.meta.url),
+  new URL('../../../../src/demo/ledger/embedded-ledger.ts', import.meta.url),
 );
 
 type Ended = { readonly status: number; readonly output: string };

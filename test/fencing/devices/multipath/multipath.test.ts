@@ -7,6 +7,9 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { DEFAULT_TARGET } from '../../../../src/demo/disk/commands.ts';
+import { EmulatedTarget } from '../../../../src/demo/disk/target.ts';
+import { execute, word } from '../../../../src/demo/disk/verbs.ts';
 import { MultipathDisk } from '../../../../src/fencing/devices/multipath/multipath-disk.ts';
 import type { PathCommands } from '../../../../src/fencing/devices/real-disk.ts';
 import { Fence, type Held } from '../../../../src/fencing/fence.ts';
@@ -26,9 +29,6 @@ import {
   FENCE_DEVICE_CONTRACT,
   type FenceLab,
 } from '../../../tools/contract/fence-device.ts';
-import { DEFAULT_TARGET } from '../../emulated/commands.ts';
-import { EmulatedTarget } from '../../emulated/target.ts';
-import { execute, word } from '../../emulated/verbs.ts';
 import { Pausable } from '../../pausable.ts';
 import { named } from '../named.ts';
 

@@ -134,7 +134,7 @@ async function identitiesOfLuns(node: Machine): Promise<readonly string[]> {
 async function prepareNode1({ lab }: Story): Promise<void> {
   const node = lab.guest(1);
   const image = busyboxImage(join(lab.directory, 'image'), 'trap exit TERM; sleep 100000 & wait');
-  const segment = `import { Segment } from '/mnt/test/tools/demo/segment.ts';
+  const segment = `import { Segment } from '/mnt/src/demo/cluster/segment.ts';
     const endpoints = [{ address: 'web', host: '127.0.0.1', port: 8000 }];
     await new Segment({ socketPath: '${SEGMENT}', endpoints, log() {} }).start();`;
   writeFileSync(join(node.share, 'segment.mjs'), segment);

@@ -1,5 +1,5 @@
 /** What the scripted scenarios with a ledger share: the outage that clients saw, and the verdict. */
-import type { LoadStatus } from '../clients.ts';
+import type { LoadStatus } from '../../../../src/demo/ledger/load.ts';
 import type { FailoverLab } from '../failover-lab.ts';
 import { until } from '../kernel/index.ts';
 import { FLOATING_IP, GROUP, MOUNT_POINT } from '../lab-config.ts';

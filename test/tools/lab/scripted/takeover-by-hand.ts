@@ -8,8 +8,9 @@
  * `no-silence`, the thawed machine keeps its address. Each must be noticed.
  */
 
+import { Load } from '../../../../src/demo/ledger/load.ts';
 import { Background } from '../background.ts';
-import { Load, Watch } from '../clients.ts';
+import { Watch } from '../clients.ts';
 import { until } from '../kernel/index.ts';
 import type { Lab, Machine } from '../lab.ts';
 import { installLedger, LEDGER_PROGRAM } from '../lab-config.ts';

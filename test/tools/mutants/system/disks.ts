@@ -23,7 +23,7 @@ export const DISKS: readonly SystemMutant[] = [
   },
   {
     name: 'register-and-ignore',
-    file: 'test/fencing/emulated/verbs.ts',
+    file: 'src/demo/disk/verbs.ts',
     find: "        action: 'register',\n        key: command.current,",
     replace: "        action: 'register-and-ignore',\n        key: command.current,",
     breaks: 'Fencing: REGISTER compares and swaps, it never ignores the key that is there',

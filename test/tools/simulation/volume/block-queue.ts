@@ -1,6 +1,7 @@
 /** The block layer below one mount of a volume. It repeats what the target has aborted, and reports other errors. */
+
+import type { Status } from '../../../../src/demo/disk/commands.ts';
 import type { Epoch, Millis } from '../../../../src/lib/ids.ts';
-import type { Status } from '../../../fencing/emulated/commands.ts';
 import type { FreezableClock } from '../freezable-clock.ts';
 import { blockOf, type Lun, wordsOf } from '../lun.ts';
 import type { San } from '../san.ts';

@@ -3,9 +3,9 @@
  * read or write the medium).
  */
 import { describe, expect, it } from 'vitest';
+import type { ReserveOut } from '../../../../src/demo/disk/commands.ts';
+import type { EmulatedTarget } from '../../../../src/demo/disk/target.ts';
 import type { ReservationType } from '../../../../src/fencing/fence-device.ts';
-import type { ReserveOut } from '../../../fencing/emulated/commands.ts';
-import type { EmulatedTarget } from '../../../fencing/emulated/target.ts';
 import {
   accepted,
   CONFLICT,

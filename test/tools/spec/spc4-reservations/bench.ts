@@ -3,15 +3,15 @@
  * named for what it is. Attentions are told before anything is looked at.
  */
 import { expect } from 'vitest';
-import type { ReservationType } from '../../../../src/fencing/fence-device.ts';
 import {
   DEFAULT_TARGET,
   type ReserveOut,
   type Status,
   type TargetOptions,
   type Task,
-} from '../../../fencing/emulated/commands.ts';
-import { EmulatedTarget } from '../../../fencing/emulated/target.ts';
+} from '../../../../src/demo/disk/commands.ts';
+import { EmulatedTarget } from '../../../../src/demo/disk/target.ts';
+import type { ReservationType } from '../../../../src/fencing/fence-device.ts';
 
 export { TYPES } from '../../../fencing/differential/commands.ts';
 

@@ -3,11 +3,11 @@
  * after each, status, keys, holder, type, PRgeneration, attentions and rights are the same.
  */
 import { expect, test } from 'vitest';
+import type { Status } from '../../../../src/demo/disk/commands.ts';
+import { EmulatedTarget } from '../../../../src/demo/disk/target.ts';
 import { seededRandom } from '../../../../src/lib/random.ts';
 import { pick, randomCommand } from '../../../fencing/differential/commands.ts';
 import { text } from '../../../fencing/differential/compare.ts';
-import type { Status } from '../../../fencing/emulated/commands.ts';
-import { EmulatedTarget } from '../../../fencing/emulated/target.ts';
 import { blank } from './bench.ts';
 import { SecondModel } from './second-model.ts';
 

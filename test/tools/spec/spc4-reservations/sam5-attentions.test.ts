@@ -3,8 +3,8 @@
  * RESET); SBC-3 §4.15 (volatile cache): what surrounds reservations.
  */
 import { describe, expect, it } from 'vitest';
-import { DEFAULT_TARGET } from '../../../fencing/emulated/commands.ts';
-import { EmulatedTarget } from '../../../fencing/emulated/target.ts';
+import { DEFAULT_TARGET } from '../../../../src/demo/disk/commands.ts';
+import { EmulatedTarget } from '../../../../src/demo/disk/target.ts';
 import {
   accepted,
   blank,

@@ -2,7 +2,7 @@
  * SPC-4 §5.13 once more, written from the tables and with nothing of the target in it: a list of
  * records, and the rules in the order of the clauses. Slow and short, to be compared with.
  */
-import type { ReserveOut } from '../../../fencing/emulated/commands.ts';
+import type { ReserveOut } from '../../../../src/demo/disk/commands.ts';
 
 export type Record = { nexus: string; key: bigint; holds: boolean };
 
