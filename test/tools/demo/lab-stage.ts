@@ -11,7 +11,7 @@ export type LabStage = Stage & { down(): Promise<void> };
 const LIMIT_MS = 90_000;
 
 /** `node2` is guest 2. */
-export const guestId = (node: string): number => Number(node.replace('node', ''));
+const guestId = (node: string): number => Number(node.replace('node', ''));
 
 function whyNotReleased(view: GuestView | undefined): string | null {
   if (view?.state !== 'answers') return 'does not answer';

@@ -10,12 +10,10 @@ import { type LabStage, labStage } from './lab-stage.ts';
 import { PostgresqlClients } from './postgresql-clients.ts';
 import { readShop } from './shop-file.ts';
 
-export type NativeStage = LabStage & { readonly all: FailoverLab };
-
 export async function nativeStage(
   say: (line: string) => void,
   timeouts: Timeouts,
-): Promise<NativeStage> {
+): Promise<LabStage> {
   const lab = await openServiceLab(postgresql, 1, say);
   try {
     say('booted an iSCSI target and three nodes, in namespaces of this machine');
@@ -49,7 +47,6 @@ export async function nativeStage(
       mode: 'native',
       groupText: `the group "${name}": a disk, a file system, a floating IP and PostgreSQL`,
       clients,
-      all,
       async down() {
         clients.stop();
         await lab.down();

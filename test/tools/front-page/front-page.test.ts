@@ -14,13 +14,12 @@ it('the chart and the outages under load are those of the saved results (else: n
 
 it('every sample and figure is replaced, and nothing else', () => {
   const generated = {
-    samples: { demo: 'first $&', why: 'second' },
-    figures: { idle: '1 ms', virtual: '2 ms' },
+    samples: { demo: 'first $&' },
+    figures: { standby: '1 ms', disk: '2 ms' },
   };
   const filled = fillReadme(page, generated);
   expect(filled).toContain('sample=demo\nfirst $&\n```\n');
-  expect(filled).toContain('sample=why\nsecond\n```\n');
-  expect(filled).not.toMatch(/<!-- idle -->(?!1 ms<)|<!-- virtual -->(?!2 ms<)/);
+  expect(filled).not.toMatch(/<!-- standby -->(?!1 ms<)|<!-- disk -->(?!2 ms<)/);
   expect(filled.match(/^#.*/gm)).toEqual(page.match(/^#.*/gm));
 });
 

@@ -1,4 +1,4 @@
-/** The README's chart of the outage beside the peers, from the saved results of `npm run bench -- peers`. */
+/** The README's figures and the benchmarks' chart of the outage beside the peers, from the saved results of `npm run bench -- peers`. */
 import { readFileSync } from 'node:fs';
 import { quantile } from '../../../benchmarks/quantile.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';
@@ -15,6 +15,7 @@ type Result = {
 };
 
 type Section = {
+  readonly name: string;
   readonly tuning: string;
   readonly heading: string;
   readonly peers: readonly (keyof typeof PEERS)[];
@@ -27,11 +28,13 @@ const PEERS = { holdfast: 'Holdfast', pacemaker: 'Pacemaker', patroni: 'Patroni'
 /** All bars under one heading have the same settings of PostgreSQL. */
 const SECTIONS: readonly Section[] = [
   {
+    name: 'standby',
     tuning: 'postgresql-sync',
     heading: 'With a synchronous standby; the peers have their shortest safe timeouts',
     peers: ['holdfast', 'pacemaker', 'patroni'],
   },
   {
+    name: 'disk',
     tuning: 'postgresql',
     heading: 'On a shared disk, with the defaults of each cluster manager',
     peers: ['holdfast', 'pacemaker'],
@@ -54,12 +57,18 @@ function savedOutageMs(peer: string, tuning: string): number {
   return savedResult(peer, tuning).outageMs.p50;
 }
 
-/** Holdfast's outages under load, by the names of their places in the README. */
-export function savedFigures() {
-  return {
-    untuned: durationText(savedOutageMs('holdfast', 'postgresql')),
-    standby: durationText(savedOutageMs('holdfast', 'postgresql-sync')),
-  };
+/** Holdfast's outages under load and those of the fastest peers, by the names of their places in the README. */
+export function savedFigures(): Readonly<Record<string, string>> {
+  const figures = SECTIONS.flatMap(({ name, tuning, peers }) => {
+    const outageOf = (peer: string) => savedOutageMs(peer, tuning);
+    const others = peers.filter((peer) => peer !== 'holdfast');
+    const fastest = others.reduce((best, peer) => (outageOf(peer) < outageOf(best) ? peer : best));
+    return [
+      [name, durationText(outageOf('holdfast'))],
+      [`${name}-peer`, `${PEERS[fastest]}: ${durationText(outageOf(fastest))}`],
+    ];
+  });
+  return Object.fromEntries(figures);
 }
 
 /** A short outage may be paid for with throughput or with data, so each bar shows all three. */
