@@ -88,7 +88,7 @@ const refusal = (cause: string) => ({
   published: [],
 });
 
-test("a tag publishes all packages, the tarball and both images, with one checksum each, in the tag's repository", () => {
+test('a tag publishes the packages, the tarball and the images, with their checksums, in its repository', () => {
   const { cwd, pushTag } = aClone();
   const { status, output, published } = pushTag('v1.2.3');
   expect(status, output).toBe(0);

@@ -14,7 +14,8 @@ export const OWNER = {
   },
   EDIT_FAILED: {
     cause:
-      'an edit fails, and cannot be rolled back: it has a new program, a resource does not stop, or it began at feature level 2',
+      'an edit fails, and cannot be rolled back: ' +
+      'it has a new program, a resource does not stop, or it began at feature level 2',
     remedy:
       'correct the resource or its `stop`, and apply the file again; the owner retries meanwhile',
   },

@@ -128,7 +128,8 @@ export const SERVERS = {
     cause:
       'an account that owns files of the service is missing on this node, or has a different uid or gid',
     remedy:
-      'give the account the same uid and gid on all nodes (`usermod -u`, `groupmod -g`); see docs/configure/service-data.md',
+      'give the account the same uid and gid on all nodes (`usermod -u`, `groupmod -g`); ' +
+      'see docs/configure/service-data.md',
   },
   RECOVERY_FAILED: {
     cause: 'the recovery command of an application failed, so the application does not start',

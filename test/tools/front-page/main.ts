@@ -1,7 +1,7 @@
 /**
  * `npm run front-page`: regenerates the README's sample, figures and screenshot, the manual's screenshot and the
- * benchmarks' chart. Run it on an idle machine, and as root, so that it can provide a browser. It changes no file unless
- * the whole run succeeds.
+ * benchmarks' chart. Run it on an idle machine, and as root, so that it can provide a browser. It changes no file
+ * unless the whole run succeeds.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,7 @@
-/** The README's figures and the benchmarks' chart of the outage beside the peers, from the saved results of `npm run bench -- peers`. */
+/**
+ * The README's figures and the benchmarks' chart of the outage beside the peers, from the saved results of `npm run
+ * bench -- peers`.
+ */
 import { readFileSync } from 'node:fs';
 import { quantile } from '../../../benchmarks/quantile.ts';
 import { assertDefined } from '../../../src/lib/assert.ts';

@@ -1,4 +1,7 @@
-/** The [ledger](../../../../src/demo/ledger/README.md) behind a virtual MAC. It starts at once, so it shows Holdfast's own times. */
+/**
+ * The [ledger](../../../../src/demo/ledger/README.md) behind a virtual MAC. It starts at once, so it shows Holdfast's
+ * own times.
+ */
 import { LEDGER_PORT, LEDGER_PROGRAM, ledgerApplication } from '../lab-config.ts';
 import { dialogueSession } from './sessions.ts';
 import { READ_LIMIT_MS, type Resource, type Workload } from './workload.ts';
