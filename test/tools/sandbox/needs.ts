@@ -35,6 +35,12 @@ export const FIREWALLS: Needs = {
   ufw: 'ufw',
   ping: 'iputils-ping',
 };
+/** The web application of the manual's example. */
+export const FLASK: Needs = {
+  gunicorn: 'gunicorn',
+  '/usr/lib/python3/dist-packages/flask': 'python3-flask',
+  '/usr/lib/python3/dist-packages/psycopg': 'python3-psycopg',
+};
 export const GFS2: Needs = { 'mkfs.gfs2': 'gfs2-utils' };
 export const IPTABLES: Needs = { iptables: 'iptables' };
 export const JQ: Needs = { jq: 'jq' };
