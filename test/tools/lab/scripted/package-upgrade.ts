@@ -66,7 +66,7 @@ export const packageUpgrade: Scenario = {
 
 async function story(context: ScenarioContext, installer: Installer): Promise<void> {
   const { report } = context;
-  provide(POSTGRESQL, (line) => report.say(line));
+  provide({ ...POSTGRESQL, git: 'git' }, (line) => report.say(line));
   await prepareForMirror(context, installer);
   const current = {
     deb: await installer.build(VERSION),
