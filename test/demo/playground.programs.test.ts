@@ -97,13 +97,11 @@ test('the first screen of the dashboard follows a failover and a switchover', as
   await page.evaluate(`new MutationObserver(() => {
     window.wasBlank ||= !document.querySelector('[data-owners-of=ledger]').checkVisibility();
   }).observe(document.body, { attributes: true, childList: true, subtree: true })`);
-  // The scenario has left two failovers and a switchover.
-  await row.locator('.outage').nth(2).waitFor();
+  const lastNote = row.locator('.outages .mark').last();
+  // The scenario has ended with a switchover.
+  await lastNote.getByText(/^move from/).waitFor();
   await typeSuggested('kill-node');
-  const note = (index: number) => row.locator('.outages .mark').nth(index);
-  await note(3)
-    .getByText(new RegExp(`^failover from ${owner} to node\\d: \\d`))
-    .waitFor();
+  await lastNote.getByText(new RegExp(`^failover from ${owner} to node\\d: \\d`)).waitFor();
   expect(await page.evaluate('window.wasBlank')).toBe(false);
   await printed(/the client could not write for \d/);
   expect(await typeSuggested('holdfast why')).toContain('failed over');
@@ -112,9 +110,7 @@ test('the first screen of the dashboard follows a failover and a switchover', as
   await typeSuggested('revive-node');
   await page.getByRole('heading', { name: 'Everything is served' }).waitFor();
   await typeSuggested('holdfast move');
-  await note(4)
-    .getByText(/^move from node\d to node\d: \d/)
-    .waitFor();
+  await lastNote.getByText(/^move from node\d to node\d: \d/).waitFor();
   expect(await row.locator('.outage.planned').count()).toBe(2);
   const box = await row.boundingBox();
   expect((box?.y ?? Infinity) + (box?.height ?? 0)).toBeLessThan(740);
