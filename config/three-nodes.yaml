@@ -150,11 +150,11 @@ groups:
 
       # STONITH: powers the previous owner off before the resources after it start. Use it for a
       # group without a disk, or as a second protection.
-      # It runs any program of fence-agents; resource-types.md in the manual has all keys.
+      # It runs any program of fence-agents; docs/reference/resource-types.md has all keys.
       # - name: power
       #   type: power-fence
       #   devices:
       #     - { node: node1, program: fence_ipmilan, options: { ip: 10.0.0.1, username: ha, passwd_script: /etc/holdfast/bmc1 } }
 
-# Cluster file systems that all nodes mount at once (experimental). See volumes.md in the manual, and examples/volume.yaml.
+# Cluster file systems that all nodes mount at once (experimental). See docs/configure/volumes.md and examples/volume.yaml.
 # volumes: []

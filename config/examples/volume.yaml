@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../holdfast.schema.json
 #
 # A file system that all nodes mount and write at once, and a group that keeps its data there.
-# See volumes.md in the manual: /usr/share/doc/holdfast/docs.
+# See /usr/share/doc/holdfast/docs/configure/volumes.md.
 # Put in your own values. Run `holdfast apply -f volume.yaml`.
 # Then `holdfast disk format IDENTITY --type gfs2 --journals 3` sets up an empty disk.
 volumes:

@@ -32,9 +32,9 @@ const LIBRARY = 'usr/lib/holdfast';
  */
 const PROGRAMS = 'usr/libexec/holdfast';
 /**
- * Release 0.3.0 had these programs in this directory, so links stay there. During an upgrade, the old daemon and its
- * guardian still start `node`. systemd and udev use the other two until they have read their new files.
- * The witness needs no link, because it starts no program, and its unit names only /usr/bin/holdfast-witness.
+ * The previous release has these programs in this directory, so links stay there. During an upgrade, the old daemon and
+ * its guardian still start `node`. systemd and udev use the other two until they have read their new files. The witness
+ * needs no link, because it starts no program, and its unit names only /usr/bin/holdfast-witness.
  */
 const MOVED = { programs: ['node', 'guardian', 'path-gate'], from: `${LIBRARY}/bin` };
 const UNITS = 'usr/lib/systemd/system';

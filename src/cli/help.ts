@@ -314,8 +314,8 @@ Never start a lost node again with its old data directory. Attach the shared dis
 the command reads their reservation keys to choose higher ones; if a disk was missing, run it
 again. Without --force, the command changes nothing.
 
-On the files of a release before 0.1.0, the command converts them instead, and all members stay.
---show then lists the steps.`,
+If the daemon says DATA_NEEDS_CONVERSION, the command converts the node's files instead, and all
+members stay. --show then lists the steps.`,
   dashboard: `For your own use. The first browser that opens the link gets your permissions:
   holdfast dashboard --port 8080    # remotely: ssh -L 8080:127.0.0.1:8080 NODE
 For a team, on port 7443. The settings are in /etc/holdfast/dashboard.yaml:

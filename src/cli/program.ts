@@ -497,7 +497,7 @@ function addCluster(cluster: Command, act: Act): void {
     .option(...NODE)
     .option(...DATA)
     .option('--show', "only show how far this node's log goes")
-    .option('--from <node>', 'only to convert data from before 0.1.0: whose log counts')
+    .option('--from <node>', 'only for a conversion of old data: whose log counts')
     .option('--force', 'really recover; stop the daemon first')
     .action(act(() => import('./setup/recover.ts'), 'recover'));
 }

@@ -67,7 +67,7 @@ export const CLI = {
     remedy: 'stop the daemon of that node, and repeat the command',
   },
   CONVERSION_NOT_NEEDED: {
-    cause: 'the data directory is converted already, or holds no log of a release before 0.1.0',
+    cause: 'the data directory is converted already, or holds no log that needs a conversion',
     remedy: 'nothing was changed; if it is the right data directory, start the daemon',
   },
   DEMO_FAILED: {

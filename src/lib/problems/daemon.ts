@@ -32,8 +32,7 @@ export const DAEMON = {
     remedy: 'correct the node name or the data directory; never copy the data of a member',
   },
   RELEASE_TOO_OLD: {
-    cause:
-      'a member runs a release before 0.3.0, and this release runs only beside the previous one',
+    cause: 'a member is too old, because this release runs only beside the previous one',
     remedy: 'stop the daemons of all such members, upgrade them, and start them again',
   },
   DATA_FORMAT_UNKNOWN: {
@@ -41,7 +40,7 @@ export const DAEMON = {
     remedy: 'start that release or a newer one; a downgrade is not possible',
   },
   DATA_NEEDS_CONVERSION: {
-    cause: 'a release before 0.1.0 wrote the data; they are unchanged',
+    cause: 'the data have an early format, which needs a conversion; they are unchanged',
     remedy:
       'stop the daemons of all nodes, and follow the steps of `holdfast cluster recover --show`',
   },
