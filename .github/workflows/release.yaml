@@ -53,7 +53,6 @@ jobs:
           mkdir "$RUNNER_TEMP/release"
           cp dist/{,arm64/}*.{deb,rpm} dist/changelog.md "$RUNNER_TEMP/release"
           sort -u -k 2 dist/{,arm64/}SHA256SUMS > "$RUNNER_TEMP/release/SHA256SUMS"
-      # `npm pack` builds the bundle for its tarball, so it comes after the packages have left `dist`.
       - name: Pack the tarball
         run: |
           npm pack --pack-destination "$RUNNER_TEMP/release"
