@@ -17,7 +17,7 @@ export const SMALLEST_LEG_BYTES = 32 * MIB;
 
 /**
  * The first write to a chunk in an era costs a commit of the metadata, so small chunks slow a database down. Large
- * ones make each copy longer. README.md, "The size of a chunk", has the measurement.
+ * ones make each copy longer. README.md, "The size of a chunk", explains the choice.
  */
 const USUAL_CHUNK_BYTES = 32 * MIB;
 /** The chunks of a small leg are smaller than usual, because so few of them cost little. Version 1 never has more. */
