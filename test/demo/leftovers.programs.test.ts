@@ -1,5 +1,5 @@
 /** What a killed `holdfast demo` leaves behind. An idle process stands in for the daemons. */
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,6 +8,7 @@ import { createInterface } from 'node:readline';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { removeAbandoned, removeCluster } from '../../src/demo/cluster/leftovers.ts';
 import { cutPower, MARK, marked, signalAll } from '../../src/demo/cluster/processes.ts';
+import { HOLDFAST } from '../../src/demo/programs.ts';
 import { until } from '../tools/until.ts';
 
 /** The idle process has its own session and its parent has ended, so only its mark gives it away. */
@@ -60,4 +61,23 @@ it('if the sweeper was killed too, the next start removes that cluster and nothi
   expect([dead.directory, living.directory, foreign].map(existsSync)).toEqual([false, true, true]);
   expect(marked(dead.directory)).toEqual([]);
   expect(marked(living.directory)).toHaveLength(1);
+});
+
+it.each([
+  ['has a space', 'a b', true],
+  ['is too long for a socket', 'x'.repeat(80), true],
+  ['is missing', 'missing', false],
+])('the demo names a TMPDIR that %s', (_situation, name, exists) => {
+  const TMPDIR = join(parent, name);
+  if (exists) mkdirSync(TMPDIR);
+  const options = { env: { ...process.env, TMPDIR }, encoding: 'utf8' } as const;
+  const { status, stdout, stderr } = spawnSync(
+    process.execPath,
+    [HOLDFAST, 'demo', '--json'],
+    options,
+  );
+  expect(status).toBe(1);
+  expect(stderr).toContain(TMPDIR);
+  expect(stderr).toContain('set TMPDIR to another directory');
+  expect(JSON.parse(stdout)).toMatchObject({ ok: false });
 });

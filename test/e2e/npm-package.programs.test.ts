@@ -1,6 +1,6 @@
 /** Holdfast from npm: the tarball of `npm pack`, and a git URL. Both start from a repository without `node_modules`. */
 import { execFile, execFileSync } from 'node:child_process';
-import { chmodSync, cpSync, existsSync, globSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { chmodSync, cpSync, existsSync, globSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, expect, test, vi } from 'vitest';
@@ -67,7 +67,8 @@ test('the tarball has the manual, and the native code of both architectures', ()
   const unpacked = join(place, 'unpacked');
   mkdirSync(unpacked);
   execFileSync('tar', ['-xzf', tarball, '--strip-components=1', '-C', unpacked]);
-  expect(readdirSync(unpacked)).toEqual(expect.arrayContaining(['docs', 'config', 'LICENSE']));
+  const pages = ['LICENSE', 'docs/README.md', 'src/mirror/README.md', 'benchmarks/README.md'];
+  expect(globSync('**', { cwd: unpacked })).toEqual(expect.arrayContaining(pages));
   const addons = globSync('dist/npm/**/*.node', { cwd: unpacked }).join('\n');
   for (const architecture of ['x64', 'arm64']) {
     expect(addons).toContain(`classic-level-${architecture}.node`);

@@ -8,6 +8,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
+  accessSync,
+  constants,
   existsSync,
   lstatSync,
   mkdtempSync,
@@ -18,8 +20,8 @@ import {
 } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { messageOf } from '../../lib/error.ts';
+import { join, resolve } from 'node:path';
+import { HoldfastError, messageOf } from '../../lib/error.ts';
 import { argvOf } from '../programs.ts';
 import { until } from '../until.ts';
 import { marked, removeControlGroups, signalAll } from './processes.ts';
@@ -29,9 +31,29 @@ const PREFIX = 'holdfast-';
 const OWNER_SOCKET = 'local-cluster.sock';
 const CLUSTER_ID = 'cluster-id';
 
+/** The path of a Unix socket has at most 107 bytes, and the name of an emulated disk has no space and no `#`. */
+const USABLE_ROOT = /^[!"$-~]{1,64}$/;
+
+/** @throws {HoldfastError} DEMO_FAILED if the cluster cannot run there */
+function temporaryRoot(): string {
+  const root = resolve(tmpdir());
+  const refusal = (why: string) =>
+    new HoldfastError('DEMO_FAILED', { detail: `${why}; set TMPDIR to another directory` });
+  if (!USABLE_ROOT.test(root))
+    throw refusal(
+      `the path "${root}" may have at most 64 characters of ASCII, without a space or #`,
+    );
+  try {
+    accessSync(`${root}/.`, constants.R_OK | constants.W_OK | constants.X_OK);
+  } catch (error) {
+    throw refusal(`the temporary directory is not usable (${messageOf(error)})`);
+  }
+  return root;
+}
+
 /** Makes a temporary directory. When this process ends, it is removed with all processes marked with it. */
 export async function ownDirectory(clusterId: string): Promise<string> {
-  const directory = mkdtempSync(join(tmpdir(), PREFIX));
+  const directory = mkdtempSync(join(temporaryRoot(), PREFIX));
   // In a session of its own, the sweeper survives a signal to the whole process group.
   const [node, ...args] = argvOf('demo-sweeper');
   spawn(node, [...args, directory], {
@@ -59,7 +81,7 @@ export async function removeCluster(directory: string): Promise<void> {
 }
 
 /** Removes this user's clusters whose owner is dead. A failure is printed, and does not stop the start. */
-export async function removeAbandoned(parent = tmpdir()): Promise<void> {
+export async function removeAbandoned(parent = temporaryRoot()): Promise<void> {
   for (const name of readdirSync(parent).filter((entry) => entry.startsWith(PREFIX))) {
     const directory = join(parent, name);
     try {

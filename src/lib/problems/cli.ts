@@ -71,7 +71,7 @@ export const CLI = {
     remedy: 'nothing was changed; if it is the right data directory, start the daemon',
   },
   DEMO_FAILED: {
-    cause: 'a process of `holdfast demo` cannot start',
+    cause: '`holdfast demo` cannot start its cluster',
     remedy:
       'correct what the message names; the variable TMPDIR chooses another directory for the files of the demo',
   },

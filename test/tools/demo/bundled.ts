@@ -8,11 +8,15 @@ import { join } from 'node:path';
 import { bundle, packageVersion } from '../../../config/package/bundle.ts';
 import { ownDirectory, removeCluster } from '../../../src/demo/cluster/leftovers.ts';
 import { onInterrupt } from '../../../src/demo/cluster/processes.ts';
+import { Narrator } from '../../../src/demo/narrator.ts';
 
 /** Ends this process with the demo's exit status. */
 export async function runBundledDemo(options: readonly string[]): Promise<never> {
   const interrupted = onInterrupt();
-  const directory = await ownDirectory(`bundle-${process.pid}`);
+  const directory = await ownDirectory(`bundle-${process.pid}`).catch((error: unknown) => {
+    new Narrator({ json: options.includes('--json'), patient: false }).fail(error);
+    process.exit();
+  });
   const outDirectory = join(directory, 'program');
   await bundle({ version: packageVersion(), outDirectory });
   const argv = [join(outDirectory, 'holdfast.js'), 'demo', ...options];
