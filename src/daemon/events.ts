@@ -68,6 +68,7 @@ export type OwnershipEvent = Ownership &
         readonly kind: 'health';
         readonly resource: string;
         readonly code: string | null;
+        /** The monitor's own words, without the resource and the code. */
         readonly detail: string;
         /** It waits for something that all nodes share (`resources/verdict.ts`). */
         readonly isStalled?: true;

@@ -259,11 +259,12 @@ export class OwnedGroup extends Part<keyof Node> {
         this.handover.noteCanFreeze(false);
         break;
       case 'health': {
-        const { resource, code, detail } = event;
+        const { resource, code } = event;
         const wellMs = event.lastedMs === undefined ? undefined : now - event.lastedMs;
         this.reporter.noteHealth(resource, { ...event, wellMs });
         this.reporter.update(this.resources.states());
         const state = code === null ? 'well' : 'degraded';
+        const detail = code === null ? resource : `${resource}: ${code} ${event.detail}`;
         this.effects.push({ kind: 'local', ...this.ownership, state, detail });
         break;
       }

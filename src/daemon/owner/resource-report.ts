@@ -33,9 +33,11 @@ const MAX = { states: 128, codes: 2, codeLength: 40 };
 export const LONGEST_DETAIL = 80;
 /** Its resource stays `started`, so it raises no alert. */
 const PENDING = 'SERVICE_RESTART_PENDING';
-const CONTAINER_WARNING = /^\S+: CONTAINER_VOLUME_UNMAPPED (.*)/;
-const WARNING =
-  /^\S+: (?:FILESYSTEM_(?:FILLING|FULL|HIDDEN)|APPLICATION_DEGRADED|PROBE_\w+|SERVICE_\w+|PATH_NOT_TRUSTED) (.*)/;
+/** The codes whose detail goes into the heartbeat. A trace masks each detail, so only the code may decide that. */
+const QUOTED = [
+  /^(FILESYSTEM_(FILLING|FULL|HIDDEN)|PROBE_\w+|SERVICE_\w+)$/,
+  /^(APPLICATION_DEGRADED|PATH_NOT_TRUSTED|CONTAINER_VOLUME_UNMAPPED)$/,
+];
 
 type Definitions = readonly ResourceDefinition[];
 export type Condition = {
@@ -124,7 +126,7 @@ export class ResourceReporter {
     for (const [resource, { isStalled, code, detail = '', wellMs }] of this.health) {
       if (isStalled || code === null || wellMs === undefined) continue;
       if (!states().some((known) => known.name === resource && isNeeded(known))) continue;
-      return { resource, code, detail: detail.replace(`${resource}: ${code} `, ''), wellMs };
+      return { resource, code, detail, wellMs };
     }
     return null;
   }
@@ -160,11 +162,14 @@ export function reportOn(
       return { state: 'failed', code: resource.failure.code, warning: text || undefined };
     }
     const { code = null, detail = '', pendingRestart } = health.get(resource.name) ?? {};
-    const warning = (WARNING.exec(detail) ?? CONTAINER_WARNING.exec(detail))?.[1]?.replace(
-      /[^ -~]/g,
-      '?',
-    );
-    if (code !== null) return { state: 'degraded', code, warning };
+    if (code !== null) {
+      const isQuoted = QUOTED.some((codes) => codes.test(code));
+      return {
+        state: 'degraded',
+        code,
+        warning: isQuoted ? detail.replace(/[^ -~]/g, '?') : undefined,
+      };
+    }
     const tookMs = neededMs.get(resource.name);
     if (resource.state !== 'started') return resource;
     if (tookMs === undefined) return { ...resource, pendingRestart };

@@ -46,6 +46,10 @@ export async function anIncident(): Promise<readonly string[]> {
   cluster.machine('node3').powerOff();
   const { runtime, driver } = cluster.machine('node1');
   const own = { group: 'g', epoch: 1, resource: 'lun' };
+  // The heartbeat and the record of outages both quote this warning.
+  const warning = { code: 'APPLICATION_DEGRADED', lastedMs: 10, isSuspect: true } as const;
+  runtime.post({ kind: 'health', ...own, ...warning, detail: 'it answered “sesame1”' });
+  await cluster.clock.advance(500);
   runtime.post({ kind: 'broken', ...own, code: 'NOT_RUNNING', detail: 'it printed “sesame1”' });
   for (const [expectedRevision, password] of ['sesame2', 'sesame3'].entries()) {
     const definition = withPassword('h', password);

@@ -253,7 +253,7 @@ export class Watcher {
     const { group, epoch } = watch.context;
     const resource = definition.name;
     const code = after === null ? null : String(after.code ?? after.status);
-    const detail = after === null ? resource : `${resource}: ${code} ${after.detail}`;
+    const detail = after?.detail ?? '';
     const lastedMs = this.#ports.clock.now() - watch.wellMs;
     const stall = isStalled && { isStalled };
     const doubt = judgement.failures > 0 && ({ isSuspect: true } as const);

@@ -45,8 +45,10 @@ function aWatcher(
     agents: new Map(resources.map(({ type }) => [type, agent as ResourceAgent])),
     post: (event) => {
       if (event.kind === 'broken') broken.push(event);
-      if (event.kind === 'health')
-        health.push(`${event.detail.trim()}${event.isStalled ? ', stalled' : ''}`);
+      if (event.kind !== 'health') return;
+      const { resource, code, detail, isStalled } = event;
+      const text = code === null ? resource : `${resource}: ${code} ${detail}`.trim();
+      health.push(`${text}${isStalled ? ', stalled' : ''}`);
     },
   });
   const context = {
