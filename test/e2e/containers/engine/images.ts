@@ -8,6 +8,7 @@ import {
   existsSync,
   mkdirSync,
   mkdtempSync,
+  readFileSync,
   realpathSync,
   renameSync,
   rmSync,
@@ -25,7 +26,6 @@ export const root = fileURLToPath(new URL('../../../..', import.meta.url));
 export const BASE = 'node:26-bookworm-slim';
 export const IMAGE = 'holdfast:test';
 export const PREVIOUS_IMAGE = 'holdfast:previous';
-export const PREVIOUS_VERSION = 'previous';
 
 /** Stays between runs, until the project's Node changes. */
 const CACHED = join(root, `node_modules/.cache/holdfast-base-${process.version}.tar`);
@@ -52,7 +52,9 @@ export async function buildPreviousImage(
     const source = join(context, 'source');
     layPrevious(source);
     const outDirectory = join(context, 'holdfast');
-    await bundle({ version: PREVIOUS_VERSION, outDirectory, source });
+    // A peer judges by this version whether the release is too old.
+    const { version } = JSON.parse(readFileSync(join(source, 'package.json'), 'utf8'));
+    await bundle({ version: `${version}-previous`, outDirectory, source });
     rmSync(source, { recursive: true });
     writeFileSync(join(context, 'Dockerfile'), `FROM ${IMAGE}\nCOPY holdfast /opt/holdfast\n`);
     engine.docker(['build', '--quiet', '--tag', PREVIOUS_IMAGE, context]);
