@@ -42,7 +42,6 @@ const SAME: readonly (readonly [RegExp, string])[] = [
   [/#\d+( \w{3} \d+ [\d:]{8})?/g, '#'],
   [/\b\w{3} \d+ [\d:]{8}/g, 'DATE'],
   [/\b(term|commit) \d+/g, '$1'],
-  [/,? elect TIME\b/g, ''],
   [/\bleader node\d/g, 'leader'],
   [/\bThe leader, node\d,/g, 'The leader'],
   [/\b(seen by|and) node\d led\b/g, '$1 led'],
@@ -55,6 +54,8 @@ const SAME: readonly (readonly [RegExp, string])[] = [
     /had (heard nothing from|proof that no daemon runs on) (node\d)[^#]*?\.(?= (#|now) )/g,
     'lost $2.',
   ],
+  // The same race, and an election, change the cause and the steps of the outage.
+  [/Cause: [^#]*?The time went to: [^#]*?TIME\./g, 'ACCOUNT'],
 ];
 
 export function normalised(output: readonly string[]): string {
