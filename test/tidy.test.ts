@@ -257,7 +257,8 @@ function workplaceProblems(source: Source): string[] {
 }
 
 /** Programs and words that put a Unix socket on a network. An order on the operator socket runs commands as root. */
-const FORWARDERS = /\bsocat\b|\bUNIX-(CONNECT|CLIENT)\b|\bproxy_pass\b|\breverse_proxy\b|\bunix@/i;
+const FORWARDERS =
+  /\bsocat\b|\bUNIX-(CONNECT|CLIENT)\b|\bproxy_pass\b(?! http:\/\/127\.0\.0\.1:\d+;)|\breverse_proxy\b|\bunix@/i;
 
 function socketProblems({ path, text }: Source): string[] {
   const found = /^(test|benchmarks)\//.test(path) ? null : FORWARDERS.exec(text);
@@ -576,6 +577,11 @@ describe('each rule reports a file that breaks it', () => {
       'a recipe that gives everybody root',
       { path: 'config/x.yaml', text: 'socat TCP-LISTEN:9413,fork UNIX-CONNECT:/run/x.sock' },
       /on a network: socat/,
+    ],
+    [
+      'a proxy in front of a Unix socket',
+      { path: 'docs/x.md', text: 'proxy_pass http://unix:/run/holdfast/holdfast.sock;' },
+      /puts a Unix socket on a network/,
     ],
     [
       'a reference to a design outside the repository',
