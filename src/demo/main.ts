@@ -24,9 +24,8 @@ const flag = { type: 'boolean', default: false } as const;
 const { json, keep, patient } = parseArgs({
   options: { json: flag, keep: flag, patient: flag },
 }).values;
-// A cluster that stays must not fail over whenever a laptop is busy for seconds.
-const timeouts = patient || keep ? PATIENT_TIMEOUTS : BRISK_TIMEOUTS;
-const narrator = new Narrator({ json, patient: patient || keep });
+const timeouts = patient ? PATIENT_TIMEOUTS : BRISK_TIMEOUTS;
+const narrator = new Narrator({ json, patient });
 
 // These variables are meant for a real node on this machine, and the demo's daemons would inherit them.
 for (const name of Object.keys(process.env))

@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { NODES } from '../../src/demo/cluster/embedded-config.ts';
+import { NODES, PATIENT_TIMEOUTS } from '../../src/demo/cluster/embedded-config.ts';
 import { PATIENCE_MS } from '../../src/demo/cluster/local-cluster.ts';
 import { marked, signalAll } from '../../src/demo/cluster/processes.ts';
 import { readDuration } from '../../src/lib/duration.ts';
@@ -74,6 +74,10 @@ test('the command line and curl reach the cluster', async () => {
   await page.getByRole('heading', { name: 'Everything is served' }).waitFor();
   expect(await typeSuggested('holdfast status')).toContain('ledger');
   expect(JSON.parse(await typeSuggested('curl')).data.groups).toMatchObject([{ group: 'ledger' }]);
+});
+
+test('the cluster that stays has the long timeouts', async () => {
+  expect(JSON.parse(await typeSuggested('curl')).data.timeouts).toEqual(PATIENT_TIMEOUTS);
 });
 
 test("the dashboard shows the address at which the group answers, and its program's output", async () => {

@@ -7,8 +7,9 @@
 import type { ChildProcess } from 'node:child_process';
 import { existsSync, renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { durationText } from '../../lib/duration.ts';
-import { NODES } from '../cluster/embedded-config.ts';
+import { NODES, PATIENT_TIMEOUTS } from '../cluster/embedded-config.ts';
 import type { LocalCluster } from '../cluster/local-cluster.ts';
 import { LoadGenerator, type Outage } from '../ledger/load-generator.ts';
 import { serveDashboard } from './dashboard.ts';
@@ -33,6 +34,7 @@ export class Playground {
   /** Resolves with the dashboard's link. All daemons must be running. */
   async start(): Promise<string> {
     for (const node of NODES) this.#follow(this.cluster.daemon(node));
+    await this.#raiseTimeouts();
     const [host = '', port] = this.cluster.config.floating.split(':');
     const onOutage = (outage: Outage) => this.#say(outageText(outage));
     const endpoint = { host, port: Number(port) };
@@ -52,6 +54,15 @@ export class Playground {
     if (this.#runs(node)) throw new Error(`${node} is already running`);
     this.#follow(this.cluster.startDaemon(node));
     return `started the daemon of ${node}, which rejoins in a moment`;
+  }
+
+  /** A cluster that stays must not fail over whenever a laptop is busy for seconds. */
+  async #raiseTimeouts(): Promise<void> {
+    const [node] = NODES;
+    await this.cluster.clientOf(node).call('apply', { timeouts: PATIENT_TIMEOUTS });
+    await this.cluster.seen(node, 'the timeouts are raised', ({ timeouts }) =>
+      isDeepStrictEqual(timeouts, PATIENT_TIMEOUTS),
+    );
   }
 
   #runs(node: string): boolean {
