@@ -114,6 +114,6 @@ async function released(cluster: LocalCluster, node: string): Promise<Finding> {
   const holder = await cluster.addressHolder();
   return {
     ok: isStopped && holder !== node,
-    message: `${node} has stopped its server, and the address is at ${holder}`,
+    message: `${node} has stopped its server, and the address is at ${holder ?? 'no node'}`,
   };
 }

@@ -272,7 +272,7 @@ describe('without a majority', () => {
     epoch = owner.epoch;
     application = await another('it', () => applicationOf(cluster, left), null);
     for (const node of NODES) if (node !== left) cluster.powerOff(node);
-    await until(async () => isFrozen(application) && (await cluster.addressHolder()) === 'nobody', {
+    await until(async () => isFrozen(application) && (await cluster.addressHolder()) === null, {
       what: 'the application is frozen, and its address is silent',
       limitMs: PATIENCE_MS,
     });

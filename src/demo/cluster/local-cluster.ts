@@ -221,14 +221,14 @@ export class LocalCluster {
     });
   }
 
-  /** Whom the network segment sends the clients of the floating address to. */
-  async addressHolder(): Promise<string> {
+  /** The node to which the network segment sends the clients of the floating address, or null. */
+  async addressHolder(): Promise<string | null> {
     const reply = await askSegment(
       join(this.directory, 'segment.sock'),
       { kind: 'who-has', address: this.config.floating },
       { timeoutMs: ASK_LIMIT_MS, signal: AbortSignal.timeout(ASK_LIMIT_MS) },
     );
-    return reply.ok ? (reply.node ?? 'no node') : 'no node';
+    return reply.ok ? reply.node : null;
   }
 
   /** The ledger's clients, through the floating address. `options` are those of `ledger/client.ts`. */
