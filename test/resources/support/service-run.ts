@@ -70,7 +70,8 @@ export async function expectOnlyWarnings(
   for (const change of changes) {
     await shell(`cp $data/${file} $home/settings; ${change}`);
     const finding = await act('monitor');
-    expect(finding, change).toMatchObject({ status: 190, code: 'SERVICE_DATA_LOCAL' });
+    const warning = { status: 190, code: 'SERVICE_DATA_LOCAL' };
+    expect(finding, `${change}: ${finding.detail}`).toMatchObject(warning);
     expect(finding.detail).toContain('/local');
     expect(records.unsafeRestart).toBeNull();
     await act('stop');
