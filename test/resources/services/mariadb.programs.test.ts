@@ -84,7 +84,7 @@ it('the migration guide keeps values with special characters', async () => {
 
 it('keys and settings on a local disk give a warning, and do not prevent a start', async () => {
   const service = await stoppedService('mariadb');
-  await service.shell(`mkdir $home/local $data/conf.d; touch $home/local/own.cnf
+  await service.shell(`mkdir $home/local $data/conf.d; cd $home/local; touch own.cnf keys password
     echo "!includedir $data/conf.d" >> $data/my.cnf
     echo loose-file-key-management-filekey=/local/is/a/password >> $data/my.cnf`);
   await expectOnlyWarnings(service, 'my.cnf', [
