@@ -7,8 +7,8 @@
 import type { ChildProcess } from 'node:child_process';
 import { existsSync, renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import { durationText } from '../../lib/duration.ts';
+import { isEqual } from '../../lib/equal.ts';
 import { NODES, PATIENT_TIMEOUTS } from '../cluster/embedded-config.ts';
 import type { LocalCluster } from '../cluster/local-cluster.ts';
 import { LoadGenerator, type Outage } from '../ledger/load-generator.ts';
@@ -61,7 +61,7 @@ export class Playground {
     const [node] = NODES;
     await this.cluster.clientOf(node).call('apply', { timeouts: PATIENT_TIMEOUTS });
     await this.cluster.seen(node, 'the timeouts are raised', ({ timeouts }) =>
-      isDeepStrictEqual(timeouts, PATIENT_TIMEOUTS),
+      isEqual(timeouts, PATIENT_TIMEOUTS),
     );
   }
 
