@@ -1,4 +1,5 @@
 /** Each fault once and alone, because a few minutes of drawn rounds leave some out. */
+import type { Fault } from '../faults/fault.ts';
 import { FAULTS } from '../faults/index.ts';
 import {
   apply,
@@ -8,7 +9,9 @@ import {
   standby as standbyMode,
 } from '../faults/operator.ts';
 import type { Round } from '../loop/round.ts';
+import { type SiteChoice, traitsOf } from '../loop/site.ts';
 import { type Case, schedule } from './case.ts';
+import { REPLICATED_ON_THREE } from './replicated.ts';
 import { NATIVE } from './sites.ts';
 import { said, servedAfter, servedElsewhere, statusWhen } from './steps.ts';
 
@@ -39,6 +42,18 @@ async function giveCommands(round: Round): Promise<void> {
   );
 }
 
+const fitsOn = (site: SiteChoice, { fits }: Fault): boolean => fits?.(traitsOf(site)) ?? true;
+
+const alone = (site: SiteChoice, { name, hitsOnlyStandby }: Fault): Case => ({
+  site,
+  name: `only-${name}`,
+  about: `${name}, alone`,
+  async play(round) {
+    await schedule(`${name} ${hitsOnlyStandby ? 'standby' : 'owner'} for 1000`)(round);
+    round.check('the fault has an effect', round.faults.length + round.background.length > 0);
+  },
+});
+
 export const EACH_FAULT: readonly Case[] = [
   {
     site: NATIVE,
@@ -54,17 +69,8 @@ export const EACH_FAULT: readonly Case[] = [
       'stop owner for 3000; after 20 restart it; after 4000 restart it; at daemon-starts daemon-kill it',
     ),
   },
-  ...FAULTS.filter(
-    ({ fits }) => fits?.({ nodes: 3, spareMb: 0, localDisks: 0, isRouted: false }) ?? true,
-  ).map(
-    ({ name }): Case => ({
-      site: NATIVE,
-      name: `only-${name}`,
-      about: `${name}, alone`,
-      async play(round) {
-        await schedule(`${name} owner for 1000`)(round);
-        round.check('the fault has an effect', round.faults.length + round.background.length > 0);
-      },
-    }),
+  ...FAULTS.filter((fault) => fitsOn(NATIVE, fault)).map((fault) => alone(NATIVE, fault)),
+  ...FAULTS.filter((fault) => !fitsOn(NATIVE, fault) && fitsOn(REPLICATED_ON_THREE, fault)).map(
+    (fault) => alone(REPLICATED_ON_THREE, fault),
   ),
 ];

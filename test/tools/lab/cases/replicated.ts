@@ -13,7 +13,7 @@ export const REPLICATED_ON_TWO: SiteChoice = {
   setup: replicatedOnTwo,
   workloads: [pgbenchArchived],
 };
-const REPLICATED_ON_THREE: SiteChoice = { ...REPLICATED_ON_TWO, setup: replicatedOnThree };
+export const REPLICATED_ON_THREE: SiteChoice = { ...REPLICATED_ON_TWO, setup: replicatedOnThree };
 
 /** Plays the schedule, and checks how the group has come back. */
 const expecting =

@@ -46,6 +46,16 @@ export type Target = { readonly site: Site; readonly node: Machine; readonly gro
 export type Heal = () => Promise<unknown>;
 export const NOTHING_TO_HEAL: Heal = async () => {};
 
+/** What decides which faults make sense in a cluster. */
+export type Traits = {
+  readonly nodes: number;
+  readonly spareMb: number;
+  readonly localDisks: number;
+  readonly lab: Lab['kind'];
+  readonly isRouted: boolean;
+  readonly isReplicated: boolean;
+};
+
 export type Fault = {
   readonly name: string;
   /** `link`: the interconnects of its node. Of two servers, that hits both. */
@@ -53,14 +63,7 @@ export type Fault = {
   /** Beside its node, it hits its group, also if that has moved meanwhile. */
   readonly followsGroup?: true;
   /** Whether it makes sense in a cluster. By default it does. */
-  readonly fits?: (cluster: {
-    readonly nodes: number;
-    readonly spareMb?: number;
-    readonly localDisks?: number;
-    readonly lab?: Lab['kind'];
-    readonly isRouted?: boolean;
-    readonly isReplicated?: boolean;
-  }) => boolean;
+  readonly fits?: (cluster: Pick<Traits, 'nodes'> & Partial<Traits>) => boolean;
   /** How often it is drawn, compared with the others. The default is 1. */
   readonly weight?: number;
   /** It has no effect on another node. */

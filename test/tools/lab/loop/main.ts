@@ -31,7 +31,7 @@ import {
   withBackground,
 } from './schedule.ts';
 import { type Result, type Search, search, type Turn } from './search.ts';
-import { groupNames, labOf, type SiteChoice, timeoutsOf } from './site.ts';
+import { groupNames, type SiteChoice, timeoutsOf, traitsOf } from './site.ts';
 
 const names = (list: readonly { readonly name: string }[]) =>
   list.map(({ name }) => name).join(', ');
@@ -136,22 +136,17 @@ function choiceOf(values: Values, setup: Setup): SiteChoice {
 function turnOf(values: Values, setup: Setup): Turn {
   const choice = choiceOf(values, setup);
   const { workloads } = choice;
-  const { isReplicated = false } = setup;
   const seed = parseSeed(values.seed);
-  const lab = labOf(choice);
-  const machines = setup.machines(workloads.length, lab);
-  const { nodes = 3, spareMb = 0, localDisks = 0, isRouted = false } = machines;
+  const traits = traitsOf(choice);
   const usual = FAULTS.map(({ name }) => name).filter((name) => !setup.except?.includes(name));
   const wanted = allNamed('fault', FAULTS, values.faults ?? (setup.faults ?? usual).join());
   const unwanted = values.except === undefined ? [] : allNamed('fault', FAULTS, values.except);
   const faults = wanted.filter(
-    (fault) =>
-      !unwanted.includes(fault) &&
-      (fault.fits?.({ nodes, spareMb, localDisks, lab, isRouted, isReplicated }) ?? true),
+    (fault) => !unwanted.includes(fault) && (fault.fits?.(traits) ?? true),
   );
   const table = {
     faults,
-    nodes,
+    nodes: traits.nodes,
     groups: groupNames(workloads),
     timeouts: deriveTimeouts(timeoutsOf(choice)),
   };

@@ -10,6 +10,7 @@ import { MANIFESTS } from '../../../../src/resources/manifests.ts';
 import { SYSTEMD } from '../../sandbox/needs.ts';
 import { installProgram } from '../c-program.ts';
 import { FailoverLab } from '../failover-lab.ts';
+import type { Traits } from '../faults/fault.ts';
 import { USUAL_INITIATOR } from '../initiator.ts';
 import { keepTraces } from '../keep-traces.ts';
 import { LabError, until } from '../kernel/index.ts';
@@ -70,6 +71,14 @@ export const timeoutsOf = (choice: SiteChoice): Timeouts =>
   choice.timeouts ??
   choice.setup.timeouts ??
   (labOf(choice) === 'kernel' ? GUEST_TIMEOUTS : DEFAULT_TIMEOUTS);
+
+export function traitsOf(choice: SiteChoice): Traits {
+  const { setup, workloads } = choice;
+  const lab = labOf(choice);
+  const machines = setup.machines(workloads.length, lab);
+  const { nodes = 3, spareMb = 0, localDisks = 0, isRouted = false } = machines;
+  return { nodes, spareMb, localDisks, lab, isRouted, isReplicated: setup.isReplicated ?? false };
+}
 
 /** A group is named after its workload. A second one of that kind also gets its number. */
 export const groupNames = (workloads: readonly Workload[]): readonly string[] =>
