@@ -40,6 +40,14 @@ const MOVED = { programs: ['node', 'guardian', 'path-gate'], from: `${LIBRARY}/b
 const UNITS = 'usr/lib/systemd/system';
 const SHARED = 'usr/share/holdfast';
 const DOCUMENTATION = 'usr/share/doc/holdfast';
+const PAGES = [
+  'README.md',
+  'SECURITY.md',
+  'docs/**/*.md',
+  'docs/images/*',
+  'src/**/README.md',
+  'benchmarks/README.md',
+];
 /** The daemon's unit creates it. */
 const COMPILE_CACHE = '/var/cache/holdfast';
 
@@ -79,14 +87,7 @@ export async function layOut(
   }
   copy('config/udev/10-holdfast.rules', at('usr/lib/udev/rules.d/10-holdfast.rules'));
   // The pages keep their places, so that their links to each other and to config/ work.
-  for (const page of globSync(
-    ['README.md', 'SECURITY.md', 'docs/**/*.md', 'docs/images/*', 'src/**/README.md'],
-    {
-      cwd: root,
-    },
-  )) {
-    copy(page, at(DOCUMENTATION, page));
-  }
+  for (const page of globSync(PAGES, { cwd: root })) copy(page, at(DOCUMENTATION, page));
   symlinkSync('../../holdfast', at(DOCUMENTATION, 'config'));
   copyChangelog(at(DOCUMENTATION));
 

@@ -36,7 +36,7 @@ import { endOf, workspace } from './support/workspace.ts';
 const VERSION = '9.9.9';
 const UNIT = 'usr/lib/systemd/system/holdfast.service';
 const LINK = /(?<=\]\()(?!\w+:)[^)#]+/g;
-const ONLY_IN_REPOSITORY = /^(test\/|benchmarks\/|config\/package\/|LICENSE$)/;
+const ONLY_IN_REPOSITORY = /^(test\/|config\/package\/|LICENSE$)/;
 const COME_WITH_LIBC = ['libdl', 'libgcc_s', 'libm', 'libpthread'];
 
 provide(SYSTEMD);
