@@ -325,12 +325,12 @@ async function restartAfterTypo(round: Round): Promise<void> {
   for (const command of [restart, `restart ${group.name}`])
     await fails(round, site.holdfast(command, other), /RESTART_UNSAFE.*shared_bufers/s);
 
-  // Only a start finds that these are more than all connections.
-  const mistake = 'superuser_reserved_connections = 1000';
+  // The check of the settings opens no socket, so only a start finds that this group does not exist.
+  const mistake = 'unix_socket_group = nowhere';
   await owner.ok(`sed -i "s/^shared_bufers.*/${mistake}/" ${settings}`);
   await groupWhen(round, other, 'no finding is left', ({ unsafeRestart }) => !unsafeRestart);
   const order = severe('restart of the database', async () => {
-    await fails(round, site.holdfast(restart, other), /RESTART_FAILED.*superuser_reserved/s);
+    await fails(round, site.holdfast(restart, other), /RESTART_FAILED.*Unix-domain/s);
     await owner.ok(`sed -i '/^${mistake}/d' ${settings}`);
     await succeeds(round, site.holdfast(restart, other), /is restarted/);
     return async () => {};
