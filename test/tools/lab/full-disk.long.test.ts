@@ -93,6 +93,8 @@ it('a full disk moves nothing, and a group that fails everywhere backs off until
   expect(await told(/is in maintenance, up to/)).toMatchObject({ served: false });
   await lab.guest(Number(repairer)).ok(`sed -i /^nonsense/d ${settings}`);
   await holdfast(`start --no-wait ${GROUP}`);
+  await told(/^served; \S+ needs repeated repairs/);
+  await holdfast(`cleanup ${GROUP}`);
   expect(await told(/^served$/)).toMatchObject({ owner: `node${repairer}` });
   expect(await lab.guest(Number(repairer)).ok(`${PSQL} -c 'table kept'`, LIMIT_MS)).toContain('42');
 }, 450_000);
