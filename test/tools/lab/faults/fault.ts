@@ -63,7 +63,7 @@ export type Fault = {
   /** Beside its node, it hits its group, also if that has moved meanwhile. */
   readonly followsGroup?: true;
   /** Whether it makes sense in a cluster. By default it does. */
-  readonly fits?: (cluster: Pick<Traits, 'nodes'> & Partial<Traits>) => boolean;
+  readonly fits?: (cluster: Traits) => boolean;
   /** How often it is drawn, compared with the others. The default is 1. */
   readonly weight?: number;
   /** It has no effect on another node. */

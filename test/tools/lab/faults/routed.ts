@@ -9,7 +9,7 @@ const OF_THE_NETWORK = {
   reach: 'cluster',
   weight: 3,
   bearableMs: ALWAYS,
-  fits: ({ isRouted }) => isRouted !== false,
+  fits: ({ isRouted }) => isRouted,
 } as const satisfies Partial<Fault>;
 
 const providerOf = ({ groups }: Site) => groups.find(({ name }) => name === 'provider');

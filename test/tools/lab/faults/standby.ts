@@ -11,7 +11,7 @@ import {
 const ofStandbys = {
   reach: 'node',
   weight: 2,
-  fits: ({ isReplicated }) => isReplicated !== false,
+  fits: ({ isReplicated }) => isReplicated,
   leadsTo: IN_A_PAIRING,
 } satisfies Partial<Fault>;
 

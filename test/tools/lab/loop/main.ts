@@ -145,8 +145,8 @@ function turnOf(values: Values, setup: Setup): Turn {
     (fault) => !unwanted.includes(fault) && (fault.fits?.(traits) ?? true),
   );
   const table = {
+    ...traits,
     faults,
-    nodes: traits.nodes,
     groups: groupNames(workloads),
     timeouts: deriveTimeouts(timeoutsOf(choice)),
   };

@@ -9,10 +9,21 @@ import {
   parseSeed,
   type Step,
   scheduleText,
+  type Table,
 } from './schedule.ts';
 
 const timeouts = deriveTimeouts(DEFAULT_TIMEOUTS);
-const table = { faults: FAULTS, groups: ['db', 'cache'], nodes: 3, timeouts };
+const table: Table = {
+  faults: FAULTS,
+  groups: ['db', 'cache'],
+  timeouts,
+  nodes: 3,
+  spareMb: 0,
+  localDisks: 0,
+  lab: 'native',
+  isRouted: false,
+  isReplicated: false,
+};
 const drawn = (seed: number, nodes = 3) =>
   Array.from({ length: 400 }, (_, round) => drawSchedule(seed, round + 1, { ...table, nodes }));
 
@@ -108,7 +119,8 @@ it.each([
   ['freeze node4', 'there is no node4'],
   ['move owner of web', 'there is no group web'],
   ['move owner; hostile-user owner', 'must be the first step'],
-  ['witness-loss owner', 'makes no sense with 3 nodes'],
+  ['witness-loss owner', 'makes no sense in this set-up'],
+  ['standby-kill standby', 'makes no sense in this set-up'],
 ])('the schedule "%s" is refused', (text, why) => {
   expect(() => checkSchedule(parseSchedule(text, FAULTS), table)).toThrow(why);
 });

@@ -8,7 +8,7 @@
  */
 import type { DerivedTimeouts } from '../../../../src/cluster/timing.ts';
 import { type Random, seededRandom } from '../../../../src/lib/random.ts';
-import { type Fault, MOMENTS, type Moment } from '../faults/fault.ts';
+import { type Fault, MOMENTS, type Moment, type Traits } from '../faults/fault.ts';
 import { LabError } from '../kernel/lab-error.ts';
 
 /**
@@ -88,23 +88,23 @@ export function parseSeed(text: string): number {
   );
 }
 
-export type Table = {
+export type Table = Traits & {
   readonly faults: readonly Fault[];
   readonly groups: readonly string[];
-  readonly nodes: number;
   readonly timeouts: DerivedTimeouts;
 };
 
-/** @throws LabError USAGE if a step names a node or a group that the cluster lacks, or comes too late */
-export function checkSchedule(schedule: Schedule, { groups, nodes }: Table): void {
+/** @throws LabError USAGE if a step needs something that the cluster lacks, or comes too late */
+export function checkSchedule(schedule: Schedule, table: Table): void {
+  const { groups, nodes } = table;
   for (const [index, { whom, group, fault }] of schedule.entries()) {
     const refuse = (why: string) => new LabError('USAGE', why);
     if (Number(whom.replace('node', '')) > nodes) throw refuse(`there is no ${whom}`);
     if (group !== undefined && !groups.includes(group))
       throw refuse(`there is no group ${group}, only ${groups.join(', ')}`);
     if (fault.isBackground && index > 0) throw refuse(`${fault.name} must be the first step`);
-    if (fault.fits?.({ nodes }) === false)
-      throw refuse(`${fault.name} makes no sense with ${nodes} nodes`);
+    if (fault.fits?.(table) === false)
+      throw refuse(`${fault.name} makes no sense in this set-up and back end`);
   }
 }
 
