@@ -2,6 +2,7 @@
  * Writes the steps of a driver as lines of JSON. A checkpoint line holds the whole driver. A step line
  * holds the time, the event and the outputs. Replay can begin at any checkpoint.
  */
+import { RECORD_LEVEL } from '../../cluster/level.ts';
 import type { Millis, NodeId } from '../../lib/ids.ts';
 import type { Driver } from '../driver.ts';
 import type { Output } from '../effects.ts';
@@ -40,26 +41,37 @@ export class Recorder {
   }
 
   /** Call it right after each step. */
-  record({ atMs, event, outputs }: Step): void {
+  record(step: Step): void {
+    const { atMs, event, outputs } = step;
     const head = { node: this.#driver.config.node, atMs };
-    // The chunks of a snapshot are masked, so a checkpoint replaces the steps that check and install them.
-    const checks =
-      event.kind === 'message' && event.message.kind === 'snapshot' && event.message.last;
-    const installs =
-      checks || outputs?.some((value) => value.kind === 'persist' && value.batch.snapshot !== null);
-    if (this.#sink.isOpen && !installs) {
+    const isReplaced = this.#sink.isOpen && readsMaskedData(step);
+    if (this.#sink.isOpen && !isReplaced) {
       const images = outputs && outputImages(outputs, this.#mask);
       const line: TraceLine = { ...head, event: toImage(event, this.#mask), outputs: images };
       const isNotable = outputs?.some(({ kind }) => NOTABLE.includes(kind)) ?? true;
       this.#sink.append(JSON.stringify(line), isNotable);
     }
-    if (outputs !== null && (this.#sink.wantsCheckpoint || (this.#sink.isOpen && installs))) {
+    if (outputs !== null && (this.#sink.wantsCheckpoint || isReplaced)) {
       this.#mask.forgetIfLarge();
       const checkpoint = toImage(this.#driver, this.#mask, new Map());
       const line: TraceLine = { ...head, version: this.#version, checkpoint };
       this.#sink.begin(JSON.stringify(line));
     }
   }
+}
+
+/**
+ * A replay could not repeat such a step, so a checkpoint replaces it. It checks or installs the chunks of a snapshot,
+ * or makes the first records of outages from the text of the history.
+ */
+function readsMaskedData({ event, outputs }: Step): boolean {
+  if (event.kind === 'message' && event.message.kind === 'snapshot' && event.message.last)
+    return true;
+  return (outputs ?? []).some((output) =>
+    output.kind === 'applied'
+      ? output.before.level < RECORD_LEVEL && output.after.outages !== undefined
+      : output.kind === 'persist' && output.batch.snapshot !== null,
+  );
 }
 
 /** Leaves out the two whole states in `applied`. Its lines of history show the change. */

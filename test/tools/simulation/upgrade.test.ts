@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import type { Command } from '../../../src/cluster/command.ts';
 import { FEATURE_LEVEL, MINIMUM_LEVEL } from '../../../src/cluster/level.ts';
 import { assign } from '../../cluster/a-cluster.ts';
+import { replayed } from '../../daemon/trace/a-trace.ts';
 import { startChecked } from './expect-promises.ts';
 import { logOf } from './older-founding.ts';
 import { ScenarioCluster } from './scenario-cluster.ts';
@@ -65,3 +66,32 @@ it.each([1, 2])(
     await until(() => cluster.machine(DEAD).daemon?.driver.replica.state.level === FEATURE_LEVEL);
   },
 );
+
+it('the trace of an upgrade replays, although the history from which the outages are taken is masked', async () => {
+  const cluster = new ScenarioCluster({ nodes: 5, compactEvery: 3 });
+  const lines: string[] = [];
+  cluster.score.trace = (line) => lines.push(line);
+  const stored = storedAt(MINIMUM_LEVEL, cluster);
+  for (const machine of cluster.machines) machine.log = machine.log.copy(logOf(stored));
+  cluster.start();
+  cluster.machine(DEAD).powerOff();
+  expect(await cluster.clock.until(() => cluster.serving() === 'node1', 30_000)).toBe(true);
+  const { runtime, driver } = cluster.machine('node1');
+  const setModes = async () => {
+    for (const mode of ['maintenance', 'online'] as const) {
+      const subject = { kind: 'cluster' } as const;
+      void runtime.submit({ kind: 'set-mode', subject, mode, by: 'op' }, 5_000);
+      await cluster.clock.advance(200);
+    }
+  };
+  await setModes();
+  // The next daemon begins with a checkpoint, in which the text of these lines is masked.
+  void cluster.machine('node2').restartDaemon(50);
+  await cluster.clock.advance(1_000);
+  cluster.machine(DEAD).powerOn();
+  const isUpgraded = () => driver.replica.state.level === FEATURE_LEVEL;
+  expect(await cluster.clock.until(isUpgraded, 30_000)).toBe(true);
+  await setModes();
+  cluster.end();
+  expect(replayed(lines).steps).toBeGreaterThan(100);
+});
