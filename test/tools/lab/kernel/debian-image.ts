@@ -13,8 +13,8 @@ import { run } from './host.ts';
 
 const CACHE = resolve(import.meta.dirname, '../../../../node_modules/.cache/holdfast-debian');
 const BUILD = { timeoutMs: 900_000 };
-/** The mounts and processes of a build end with these namespaces. */
-const ALONE = ['--mount-proc', '--pid', '--fork', '--kill-child'];
+/** The mounts and processes of a build end with these namespaces. The image has no folder at the host's `TMPDIR`. */
+const APART = ['env', '-u', 'TMPDIR', 'unshare', '--mount-proc', '--pid', '--fork', '--kill-child'];
 
 type Say = (line: string) => void;
 
@@ -30,10 +30,7 @@ export async function debianImage(say: Say, packages: readonly string[] = []): P
   const repository = await debianRepository(packages, say, { recommends: false });
   const folder = await cached([await readFile(script, 'utf8'), repository], async (into) => {
     say('installing packages into a Debian image, once');
-    await run(
-      ['unshare', ...ALONE, 'sh', script, into, dirname(plain), repository, ...packages],
-      BUILD,
-    );
+    await run([...APART, 'sh', script, into, dirname(plain), repository, ...packages], BUILD);
   });
   return join(folder, 'image');
 }
@@ -45,7 +42,7 @@ async function plainImage(say: Say): Promise<string> {
     provide({ debootstrap: 'debootstrap' }, say);
     refreshLists();
     say('building a Debian image, once: this takes a few minutes');
-    await run(['unshare', ...ALONE, 'sh', script, into], BUILD);
+    await run([...APART, 'sh', script, into], BUILD);
   });
   return join(folder, 'image');
 }
