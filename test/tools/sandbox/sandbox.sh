@@ -46,6 +46,11 @@ mkdir -m 1777 "$root/run/lock"
 for file in /etc/resolv.conf /etc/hosts; do
   if [ -e $file ]; then cp --dereference --remove-destination $file "$root$file"; fi
 done
+# Another system reaches conda-forge as this machine does: with its micromamba, and the certificates that it trusts.
+if [ "$system" != / ] && micromamba=$(command -v micromamba); then
+  cp --update "$micromamba" "$root/usr/bin/"
+  cp /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/"
+fi
 while [ "$1" != -- ]; do
   mkdir -p "$root$1"; mount --bind "$1" "$root$1"
   shift
