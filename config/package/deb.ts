@@ -39,8 +39,8 @@ const HOLDFAST = {
   scripts: ['debian/preinst', 'debian/postinst', 'debian/prerm', 'debian/postrm'],
   fields: [
     NODE_NEEDS,
-    'Depends: libnftables1, mount, openssl',
-    'Recommends: e2fsprogs, iproute2, nftables',
+    'Depends: e2fsprogs, libnftables1, mount, openssl',
+    'Recommends: iproute2, nftables',
     'Suggests: xfsprogs, gfs2-utils, lvm2, cryptsetup-bin, multipath-tools, open-iscsi, dmsetup, qemu-utils',
     'Description: high-availability failover cluster',
     ' Keeps disks, addresses and applications running on one of several nodes. Disks',
