@@ -14,7 +14,16 @@ import { run } from './host.ts';
 const CACHE = resolve(import.meta.dirname, '../../../../node_modules/.cache/holdfast-debian');
 const BUILD = { timeoutMs: 900_000 };
 /** The mounts and processes of a build end with these namespaces. The image has no folder at the host's `TMPDIR`. */
-const APART = ['env', '-u', 'TMPDIR', 'unshare', '--mount-proc', '--pid', '--fork', '--kill-child'];
+const APART = [
+  'env',
+  '-u',
+  'TMPDIR',
+  'unshare',
+  '--mount-proc',
+  '--pid',
+  '--fork',
+  '--kill-child',
+] as const;
 
 type Say = (line: string) => void;
 
