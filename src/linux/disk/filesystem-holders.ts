@@ -62,7 +62,10 @@ export type Holders = {
   readonly users: readonly FilesystemUser[];
   /** They keep a namespace alive that a user has made, and that has a copy. An unmount may still propagate to it. */
   readonly residents: readonly FilesystemUser[];
-  /** They are not root's, and keep a user's namespace alive that hides mounts from /proc, as by a chroot. */
+  /**
+   * They are not root's, and keep alive what may be this file system: a user's namespace that hides mounts from /proc,
+   * as by a chroot, or a detached mount that has shut down.
+   */
   readonly suspects: readonly FilesystemUser[];
   /** The files of the namespaces without a process whose mounts are unknown. */
   readonly unread: readonly string[];

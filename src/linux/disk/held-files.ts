@@ -8,6 +8,7 @@
  * Reference: proc(5) `fdinfo`; open(2) O_PATH; statx(2).
  */
 import { closeSync, constants, openSync } from 'node:fs';
+import { constants as os } from 'node:os';
 import { quietly, textOf } from '../kernel-files.ts';
 import { callInThreadPool, cLibrary } from '../native.ts';
 
@@ -55,8 +56,8 @@ export function mountIdBehind(link: string): number {
 }
 
 export type CachedStat = {
-  /** `major:minor` of the file system. */
-  readonly device: string;
+  /** `major:minor` of the file system. Null if it answers with an I/O error, as XFS does after a shutdown. */
+  readonly device: string | null;
   /** As `Stats.rdev`; null unless the file is a block device. */
   readonly blockDevice: number | null;
 };
@@ -74,6 +75,7 @@ export async function cachedStat(link: string): Promise<CachedStat | null> {
   const facts = Buffer.alloc(STATX.bytes);
   const values = [AT_FDCWD, link, FROM_MEMORY, NO_FIELDS, facts] as const;
   const answer = await callInThreadPool('storage', cLibrary().statx, ...values);
+  if (answer === -os.errno.EIO) return { device: null, blockDevice: null };
   return answer < 0 ? null : statIn(facts);
 }
 

@@ -12,7 +12,14 @@ import { linkOf, namesIn } from '../kernel-files.ts';
 import { cLibrary } from '../native.ts';
 import { statusOf } from '../process/process.ts';
 import type { Slices } from '../process/slices.ts';
-import { cachedStat, descriptorInfo, holdLink, mountIdBehind, O_PATH } from './held-files.ts';
+import {
+  type CachedStat,
+  cachedStat,
+  descriptorInfo,
+  holdLink,
+  mountIdBehind,
+  O_PATH,
+} from './held-files.ts';
 import {
   isNamespaceName,
   isOfUser,
@@ -41,7 +48,7 @@ export class ProcessHolds {
   readonly #question: Question;
   /** The devices of the mounts, by mount ID. */
   readonly #listed: ReadonlyMap<number, string>;
-  readonly #detached = new Map<number, string>();
+  readonly #detached = new Map<number, CachedStat>();
   readonly #verdicts = new Map<NamespaceView, Hold>();
 
   constructor(question: Question) {
@@ -93,10 +100,12 @@ export class ProcessHolds {
     const { numbers } = this.#question;
     const listed = this.#listed.get(mountId);
     if (listed !== undefined) return numbers.has(listed) ? 'user' : 'none';
-    const device = this.#detached.get(mountId) ?? (await deviceOfDetached(link, mountId));
-    if (device === null) return 'none';
-    this.#detached.set(mountId, device);
-    return numbers.has(device) ? 'user' : 'none';
+    const facts = this.#detached.get(mountId) ?? (await statOfDetached(link, mountId));
+    if (facts === null) return 'none';
+    this.#detached.set(mountId, facts);
+    // statfs(2) would tell the device of an XFS that has shut down, but a user's FUSE server can block it for ever.
+    if (facts.device === null) return 'suspect';
+    return numbers.has(facts.device) ? 'user' : 'none';
   }
 }
 
@@ -114,10 +123,10 @@ export function hasOwnFiles(thread: number, first: number): boolean {
 /** A suspended volume never answers. */
 const STAT_LIMIT_MS: Millis = 1_000;
 /** By mount ID, while its statx(2) runs. So a dead mount blocks one thread, and later scans do not wait for it. */
-const answers = new Map<number, Promise<string | null>>();
+const answers = new Map<number, Promise<CachedStat | null>>();
 
-/** `major:minor`; null if the file was closed meanwhile, or the answer is late. */
-async function deviceOfDetached(link: string, mountId: number): Promise<string | null> {
+/** Null if the file was closed meanwhile, or the answer is late. */
+async function statOfDetached(link: string, mountId: number): Promise<CachedStat | null> {
   const running = answers.get(mountId);
   if (running !== undefined) return await running;
   const fd = holdLink(link)?.fd;
@@ -128,7 +137,7 @@ async function deviceOfDetached(link: string, mountId: number): Promise<string |
     // This may be the last hold by now, and then the kernel unmounts.
     await closeInThreadPool(fd);
     answers.delete(mountId);
-    return facts?.device ?? null;
+    return facts;
   };
   const bound = { clock: monotonicClock, timeoutMs: STAT_LIMIT_MS, forgivesStall: true };
   const answer = withDeadline({ ...bound, work, late: () => null });

@@ -43,9 +43,10 @@ const IDLE = 'echo begun; exec sleep 600';
 const [STOP_MS, SHORT_STOP_MS, ENDLESS_STOP_MS] = [15_000, 8_000, 3_600_000];
 
 let device = '';
+let fstype = '';
 const started: number[] = [];
 const definition = (stopTimeoutMs = STOP_MS) =>
-  filesystemOn({ device, directory: AT }, { stopTimeoutMs });
+  filesystemOn({ device, fstype, directory: AT }, { stopTimeoutMs });
 const freed = () => until(() => isFree(device), { what: 'the disk is free' });
 
 /** Returns the pid when the script has printed a line. */
@@ -79,10 +80,11 @@ async function stopped(timeoutMs = STOP_MS): Promise<string> {
 }
 
 /** The mount lies in a shared one, as under systemd. Two bystanders with copies must survive each case. */
-async function play(name: string, run: () => Promise<void>): Promise<void> {
+async function play(name: string, run: () => Promise<void>, type = 'ext4'): Promise<void> {
   if (!name.includes(word)) return;
   await report(name, async () => {
-    device = disks.disk('held', 'ext4');
+    fstype = type;
+    device = disks.disk('held', type);
     must('mount', '--make-shared', '-t', 'tmpfs', 'top', TOP);
     try {
       equal((await filesystem.start(definition(), context)).status, 0);
@@ -262,6 +264,26 @@ await play('the check after a kill ends a set-uid program that has uid 0', async
   match((await filesystem.stopStray(definition(), context)).detail, /killed \d+ /);
   await freed();
 });
+
+for (const verb of ['stop', 'stopStray'] as const) {
+  await play(
+    `${verb} ends the holders of a detached XFS that has shut down`,
+    async () => {
+      must('touch', `${AT}/file`);
+      const holders = [
+        await hold(NOBODY, `cd $AT; ${IDLE}`),
+        await hold(NOBODY, `exec 3<$AT/file; ${IDLE}`),
+      ];
+      must('xfs_io', '-x', '-c', 'shutdown', AT);
+      if (verb === 'stop') must('umount', '--lazy', AT);
+      else await filesystem.kill(definition(), context);
+      const { detail } = await filesystem[verb](definition(), context);
+      for (const holder of holders) match(detail, new RegExp(`killed ${holder} `));
+      await freed();
+    },
+    'xfs',
+  );
+}
 
 await play(
   'a stop spares a suspect and a forged path if another process is the holder',
