@@ -11,6 +11,7 @@ import { NEEDS_OF_A_MIRROR, prepareForMirror } from '../first-hour/on-a-mirror.t
 import { Playbook } from '../first-hour/playbook.ts';
 import { guestAddress } from '../kernel/network.ts';
 import { ownAddress } from '../routed/addresses.ts';
+import { startBalancer } from '../routed/recipes.ts';
 import type { Scenario, ScenarioContext } from '../scenario.ts';
 import { firstCloud } from './first-cloud.ts';
 
@@ -70,7 +71,10 @@ export const ansibleCloud: Scenario = {
   run: following({
     heading: 'Deploy it on two cloud VMs',
     inventory: 'one-nic.yaml',
-    prepare: withWitnessMachine,
+    prepare(context, installer) {
+      startBalancer(context.lab);
+      return withWitnessMachine(context, installer);
+    },
   }),
 };
 
